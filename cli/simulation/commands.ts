@@ -127,6 +127,7 @@ export function addSimulationCommands(program: CliCommand): void {
       ),
     )
     .addOption(new Option('--kv-bits <n>', 'precision of the KV cache, by default 16').choices(['8', '16']))
+    .option('--memory-share <share>', "vLLM's --gpu-memory-utilization (default: 0.9)")
     .option('--omit-model', 'do not define the model, because another file does')
     .optionsGroup('Calibrating an estimate with one benchmark result:')
     .option('--latency <time>', 'mean time of a whole answer, e.g. 5.2s')

@@ -14,12 +14,14 @@ import {
   readHubSettings,
 } from '../../live/models/hub-settings.ts';
 import { findGpu, GPUS, gpuSchema, type Gpu } from '../../sim/scenario/estimate/gpus.ts';
-import { EstimateError, ModelConfig } from '../../sim/scenario/estimate/model-config.ts';
+import { asValues, EstimateError, ModelConfig } from '../../sim/scenario/estimate/model-config.ts';
 import { readInput } from '../terminal/files.ts';
 import { printNote } from '../terminal/lines.ts';
 import { UsageError } from '../terminal/usage.ts';
 
 const CONFIG = 'config.json';
+/** Older checkpoints from NVIDIA's ModelOpt describe their quantisation only in this file. */
+const QUANTISATION = 'hf_quant_config.json';
 const MAX_BYTES = 16 << 20;
 
 /** Returns the configuration, and the name of its repository, file or folder. */
@@ -46,6 +48,8 @@ async function downloadModel(text: string): ReturnType<typeof readModel> {
       `${source.repository} has no ${CONFIG} of up to 16 MiB; name the original model's repository`,
     );
   await cached.fetch(file, () => {});
+  const quantisation = cached.listing.files.find(({ name, size }) => name === QUANTISATION && size <= MAX_BYTES);
+  if (quantisation !== undefined) await cached.fetch(quantisation, () => {});
   // The revision is not remembered, because that would hide an earlier commit whose weights are in the cache.
   return { config: readConfig(join(cached.snapshot, CONFIG)), label: source.repository };
 }
@@ -75,10 +79,17 @@ export function readGpu(written: string): [name: string, gpu: Gpu] {
 }
 
 function readConfig(file: string): ModelConfig {
+  const json = asValues(readJson(file));
+  const beside = join(dirname(file), QUANTISATION);
+  if (basename(file) !== CONFIG || !existsSync(beside)) return new ModelConfig(json);
+  return new ModelConfig({ quantization: asValues(readJson(beside))['quantization'], ...json });
+}
+
+function readJson(file: string): unknown {
   // Python writes these two words, which JSON does not allow.
   const text = readSmallText(file).replace(/-?\b(Infinity|NaN)\b/g, 'null');
   try {
-    return new ModelConfig(JSON.parse(text));
+    return JSON.parse(text);
   } catch (error) {
     throw new UsageError(`${file} is not valid JSON: ${(error as Error).message}`);
   }

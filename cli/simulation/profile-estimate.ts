@@ -5,13 +5,8 @@ import { parseDuration } from '../../formats/units.ts';
 import { describeAccuracy } from '../../sim/scenario/estimate/accuracy.ts';
 import { calibrate, type Load, type Measurement } from '../../sim/scenario/estimate/calibration.ts';
 import { describeServer, formatEstimate } from '../../sim/scenario/estimate/include-file.ts';
-import {
-  checkServer,
-  formatGigabytes,
-  kvCapacityOf,
-  weightBytesOf,
-  type Server,
-} from '../../sim/scenario/estimate/memory.ts';
+import type { Server } from '../../sim/scenario/estimate/memory.ts';
+import { checkServer, describeMemory, describeTightFit } from '../../sim/scenario/estimate/memory-fit.ts';
 import { countWeights, readShape } from '../../sim/scenario/estimate/model-shape.ts';
 import { readPrecision, type Precision } from '../../sim/scenario/estimate/precision.ts';
 import { estimateTimings } from '../../sim/scenario/estimate/roofline.ts';
@@ -25,6 +20,7 @@ export interface EstimateOptions extends Partial<Load> {
   readonly gpus?: number;
   readonly precision?: Precision;
   readonly kvBits?: '8' | '16';
+  readonly memoryShare?: string;
   readonly latency?: string;
   readonly omitModel?: boolean;
   readonly model?: string | undefined;
@@ -44,11 +40,12 @@ export async function estimateProfile(
     throw new UsageError(
       "--model must be the model's name in the scenario, in lower case, e.g. qwen/qwen3-32b",
     );
+  const memoryShare = readMemoryShare(options.memoryShare);
   const [gpuName, gpu] = readGpu(gpuText);
   const { config, label } = await readModel(source);
   const shape = readShape(config);
   const precision = options.precision ?? readPrecision(config, label);
-  const server: Server = { shape, gpuName, gpu, gpus, precision, kvBits: Number(kvBits) };
+  const server: Server = { shape, gpuName, gpu, gpus, precision, kvBits: Number(kvBits), memoryShare };
   checkServer(server);
   const scale = measurement && calibrate(server, measurement);
   const model = options.model ?? modelNameOf(label);
@@ -76,6 +73,13 @@ function readMeasurement(options: EstimateOptions): Measurement | undefined {
   return { latencyUs, concurrency, promptTokens, outputTokens };
 }
 
+function readMemoryShare(text: string | undefined): number | undefined {
+  if (text === undefined) return undefined;
+  const share = text.endsWith('%') ? Number(text.slice(0, -1)) / 100 : Number(text);
+  if (share > 0 && share <= 1) return share;
+  throw new UsageError('--memory-share must be above 0 and at most 1, e.g. 0.95 or 95%');
+}
+
 function isModelName(text: string): boolean {
   return MODEL.test(text) && text.length <= 128;
 }
@@ -94,16 +98,18 @@ function profileNameOf(model: string, { gpuName, gpus }: Server): string {
 }
 
 function describeEstimate(model: string, server: Server, scale: number | undefined): string[] {
+  const tightFit = describeTightFit(server);
   const billions = Number((countWeights(server.shape) / 1e9).toPrecision(3));
   const [[, stepUs]] = estimateTimings(server, scale).decode;
   return [
     `Model     ${model}, ${billions} billion parameters`,
     `Server    ${describeServer(server)}`,
-    `Memory    ${formatGigabytes(weightBytesOf(server))} of weights, and room for ${formatNumber(kvCapacityOf(server))} tokens of context`,
+    `Memory    ${describeMemory(server).join('\n          ')}`,
     `Speed     ${formatNumber(Number((1e6 / stepUs).toPrecision(2)))} tokens per second for a single request`,
     ...(scale === undefined
       ? []
       : [`Measured  ${scale.toFixed(2)} times the estimated latency; all times are scaled to match`]),
     `This is an estimate: ${describeAccuracy(server, scale !== undefined)}.`,
+    ...(tightFit === undefined ? [] : [`Warning: ${tightFit}.`]),
   ];
 }

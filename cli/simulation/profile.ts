@@ -34,6 +34,7 @@ const SOURCES = {
       'gpus',
       'precision',
       'kvBits',
+      'memoryShare',
       'omitModel',
       'latency',
       'concurrency',

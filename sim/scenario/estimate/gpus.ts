@@ -16,26 +16,28 @@ export const gpuSchema = mapField("A GPU's data sheet.", {
 /** Sizes are in bytes, and bandwidths in bytes per second. */
 export type Gpu = Readonly<z.output<typeof gpuSchema>>;
 
-const MIB = 2 ** 20;
 const GIB = 2 ** 30;
 const PCIE_4 = 32e9;
 const PCIE_5 = 64e9;
 
-/** Engines accumulate in 32 bits, which halves the advertised dense rate of a GeForce card. */
+/**
+ * Memory is the total that CUDA reports, which excludes the driver's part. Engines accumulate in 32 bits, which halves
+ * the advertised dense rate of a GeForce card.
+ */
 export const GPUS = {
-  rtx3090: { memory: 24 * GIB, bandwidth: 936e9, tflops: 71, link: PCIE_4 },
-  rtx4090: { memory: 24 * GIB, bandwidth: 1_008e9, tflops: 165, fp8Tflops: 330, link: PCIE_4 },
-  rtx5090: { memory: 32 * GIB, bandwidth: 1_792e9, tflops: 210, fp8Tflops: 419, link: PCIE_5 },
-  rtxpro6000: { memory: 97_887 * MIB, bandwidth: 1_792e9, tflops: 468, fp8Tflops: 936, link: PCIE_5 },
-  l4: { memory: 23_034 * MIB, bandwidth: 300e9, tflops: 121, fp8Tflops: 242, link: PCIE_4 },
-  l40s: { memory: 46_068 * MIB, bandwidth: 864e9, tflops: 362, fp8Tflops: 733, link: PCIE_4 },
-  'a100-40gb': { memory: 40 * GIB, bandwidth: 1_555e9, tflops: 312, link: 300e9 },
-  a100: { memory: 80 * GIB, bandwidth: 2_039e9, tflops: 312, link: 300e9 },
-  'a100-pcie': { memory: 80 * GIB, bandwidth: 1_935e9, tflops: 312, link: PCIE_4 },
-  h100: { memory: 80 * GIB, bandwidth: 3_350e9, tflops: 989, fp8Tflops: 1_978, link: 450e9 },
-  'h100-pcie': { memory: 80 * GIB, bandwidth: 2_000e9, tflops: 756, fp8Tflops: 1_513, link: PCIE_5 },
-  h200: { memory: 141 * GIB, bandwidth: 4_800e9, tflops: 989, fp8Tflops: 1_978, link: 450e9 },
-  b200: { memory: 180 * GIB, bandwidth: 7_700e9, tflops: 2_250, fp8Tflops: 4_500, link: 900e9 },
+  rtx3090: { memory: 23.6 * GIB, bandwidth: 936e9, tflops: 71, link: PCIE_4 },
+  rtx4090: { memory: 23.5 * GIB, bandwidth: 1_008e9, tflops: 165, fp8Tflops: 330, link: PCIE_4 },
+  rtx5090: { memory: 31.4 * GIB, bandwidth: 1_792e9, tflops: 210, fp8Tflops: 419, link: PCIE_5 },
+  rtxpro6000: { memory: 95 * GIB, bandwidth: 1_792e9, tflops: 468, fp8Tflops: 936, link: PCIE_5 },
+  l4: { memory: 22 * GIB, bandwidth: 300e9, tflops: 121, fp8Tflops: 242, link: PCIE_4 },
+  l40s: { memory: 44.4 * GIB, bandwidth: 864e9, tflops: 362, fp8Tflops: 733, link: PCIE_4 },
+  'a100-40gb': { memory: 39.5 * GIB, bandwidth: 1_555e9, tflops: 312, link: 300e9 },
+  a100: { memory: 79.2 * GIB, bandwidth: 2_039e9, tflops: 312, link: 300e9 },
+  'a100-pcie': { memory: 79.2 * GIB, bandwidth: 1_935e9, tflops: 312, link: PCIE_4 },
+  h100: { memory: 79.2 * GIB, bandwidth: 3_350e9, tflops: 989, fp8Tflops: 1_978, link: 450e9 },
+  'h100-pcie': { memory: 79.2 * GIB, bandwidth: 2_000e9, tflops: 756, fp8Tflops: 1_513, link: PCIE_5 },
+  h200: { memory: 139.8 * GIB, bandwidth: 4_800e9, tflops: 989, fp8Tflops: 1_978, link: 450e9 },
+  b200: { memory: 178.4 * GIB, bandwidth: 7_700e9, tflops: 2_250, fp8Tflops: 4_500, link: 900e9 },
 } satisfies Record<string, Gpu>;
 
 /** Finds a shipped GPU by a name such as `RTX 4090` or `h100-sxm`. */

@@ -6,6 +6,7 @@ import { MAX_POINT_US } from '../base/profile-schema.ts';
 import { formatProfile } from '../models/fit-profile.ts';
 import { describeAccuracy } from './accuracy.ts';
 import { kvCapacityOf, weightBytesOf, type Server } from './memory.ts';
+import { describeTightFit } from './memory-fit.ts';
 import { EstimateError } from './model-config.ts';
 import { estimateTimings } from './roofline.ts';
 
@@ -20,8 +21,9 @@ interface IncludeOptions {
 
 const SLOTS = 256;
 
-export function describeServer({ gpus, gpuName, precision, kvBits }: Server): string {
-  return `${gpus} × ${gpuName}, ${precision} weights, ${kvBits}-bit KV cache`;
+export function describeServer({ gpus, gpuName, precision, kvBits, memoryShare }: Server): string {
+  const share = memoryShare === undefined ? '' : `, memory share ${memoryShare}`;
+  return `${gpus} × ${gpuName}, ${precision} weights, ${kvBits}-bit KV cache${share}`;
 }
 
 export function formatEstimate(server: Server, { name, model, scale, omitModel }: IncludeOptions): string {
@@ -49,7 +51,7 @@ export function formatEstimate(server: Server, { name, model, scale, omitModel }
     stringify({ templates: { [name]: template } }),
     formatProfile(name, describeServer(server), timings, {
       model,
-      estimate: describeAccuracy(server, scale !== undefined),
+      estimate: [describeAccuracy(server, scale !== undefined), describeTightFit(server)].filter(Boolean).join('; '),
       gpus,
       kvCapacity: kvCapacityOf(server),
       contextLimit: shape.contextLimit,

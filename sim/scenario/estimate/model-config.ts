@@ -8,7 +8,7 @@ type Values = Readonly<Record<string, unknown>>;
 const MAX_COUNT = 100_000_000;
 
 /** Gemma 3's published files omit the values that are defaults in transformers. */
-const GEMMA_3 = { vocab_size: 262_208, num_attention_heads: 8, num_key_value_heads: 4, head_dim: 256 };
+const GEMMA_3 = { vocab_size: 262_208, num_attention_heads: 8, num_key_value_heads: 4, head_dim: 256, max_position_embeddings: 131_072, sliding_window: 4_096 };
 
 export function asValues(value: unknown): Values {
   return typeof value === 'object' && value !== null ? (value as Values) : {};
@@ -28,6 +28,16 @@ export class ModelConfig {
     this.type = /^[\w.-]{1,40}$/.exec(String(values['model_type'] ?? ''))?.[0] ?? 'unknown';
     this.values = this.type === 'gemma3_text' ? { ...GEMMA_3, ...values } : values;
     this.isMultimodal = Boolean(inner ?? outer['vision_config']);
+  }
+
+  get width(): number {
+    return this.require('hidden_size', 'n_embd', 'n_embed', 'd_model');
+  }
+
+  /** Returns the language model's configuration with some keys replaced. Undefined values change nothing. */
+  with(changes: object): ModelConfig {
+    const set = Object.entries(changes).filter(([, value]) => value !== undefined);
+    return new ModelConfig({ ...this.values, text_config: Object.fromEntries(set) });
   }
 
   /** Returns the first of these keys that is set. Files write 0 or -1 for a part that the model lacks. */

@@ -1,83 +1,86 @@
-/** Counts the weights and the KV cache of a decoder-only transformer. Biases and norms are negligible. */
-import { EstimateError, type ModelConfig } from './model-config.ts';
+/** Counts the weights and the caches of a decoder-only language model, layer by layer. */
+import { readAttention } from './attention.ts';
+import { readActiveShare, readDense, readExperts, readFeedForward } from './feed-forward.ts';
+import type { Block, LayerCache, Matrix } from './layer.ts';
+import { readLayerTypes, readSlidingWindow, type LayerType } from './layer-types.ts';
+import { asValues, EstimateError, type ModelConfig } from './model-config.ts';
+import { readLeastBytes } from './quantised-modules.ts';
+import { readGatedDelta, readMamba } from './recurrent.ts';
+
+export interface StoredMatrix extends Matrix {
+  /** The bytes per weight that the checkpoint keeps whatever its precision: 2 if unquantised, and 0 for no minimum. */
+  readonly leastBytes: number;
+}
 
 export interface ModelShape {
+  /** The number of pairs of blocks. A layer of Nemotron-H has one block, so it counts as half. */
   readonly layers: number;
-  readonly width: number;
-  readonly heads: number;
-  readonly kvHeads: number;
-  /** The values that one token adds to the cache, per layer and KV head. */
-  readonly kvWidth: number;
-  /** The operations of all attention layers for one token of a prompt and one token that it attends to. */
-  readonly pairFlops: number;
   readonly expertLayers: number;
+  readonly width: number;
+  readonly vocabulary: number;
+  readonly matrices: readonly StoredMatrix[];
+  /** One entry for each layer that has a cache. */
+  readonly caches: readonly LayerCache[];
   /** The layers' weights that every token uses. */
   readonly denseWeights: number;
   /** The weights of all routed experts, and the share of them that one token uses. */
   readonly expertWeights: number;
   readonly activeShare: number;
-  /** The weights of the output layer, and of the input table unless both are tied. Neither is quantised. */
+  /** The weights of the output layer, and of the input tables unless they are tied to it. Neither is quantised. */
   readonly outputWeights: number;
   readonly inputWeights: number;
+  /** The weights of the encoders for images and sound. They take memory, but no time for text. */
+  readonly encoderWeights: number;
+  /** The size of the table of rotary positions, of which every GPU has a copy. */
+  readonly positionValues: number;
   readonly contextLimit: number | undefined;
   /** The features of this model that no validated model has. */
   readonly untested: readonly string[];
 }
 
 const LLAMA_LAYOUT = /^(llama|mistral|qwen[23](_5_vl|_vl)?|phi3|granite|olmo2?|smollm3)(_text)?$/;
-const EXPERT_KEYS = ['num_local_experts', 'num_experts', 'n_routed_experts', 'moe_num_experts'];
-const MAX_LAYERS = 1_000;
-
-/** Keys that reveal layers whose cost this file cannot count. */
-const UNSUPPORTED = [
-  [
-    /mamba|ssm_|^state_size|^linear_(attn|conv)|^conv_L_cache|^lru_width/,
-    'recurrent or linear-attention layers',
-  ],
-  [
-    /^(block_configs|global_head_dim|num_kv_shared_layers|cross_attention_layers)$/,
-    'layers of several shapes',
-  ],
-  [/^compress_ratios$/, 'compressed attention'],
-  [/^(ffn_config|moe_layers_enum)$/, 'an unknown layout of experts'],
-] as const;
 
 export function readShape(config: ModelConfig): ModelShape {
-  checkKind(config);
-  const width = config.require('hidden_size', 'n_embd', 'n_embed', 'd_model');
-  const layers = config.require('num_hidden_layers', 'n_layer', 'n_layers', 'num_layers');
-  if (layers > MAX_LAYERS)
-    throw new EstimateError(`the model has ${layers} layers; the limit is ${MAX_LAYERS}`);
-  const heads = config.require('num_attention_heads', 'n_head', 'n_heads', 'num_heads');
-  const attention = readAttention(config, width, heads);
-  const feedForward = readFeedForward(config, width, layers);
-  const outputWeights = width * config.require('vocab_size');
-  // transformers ties the embeddings by default, except in these families.
-  const isTied = config.flag('tie_word_embeddings') ?? !/llama|mi[sx]tral|qwen|deepseek/.test(config.type);
+  checkIsDecoder(config);
+  const types = readLayerTypes(config);
   const contextLimit = readContextLimit(config);
-  return {
-    layers,
-    width,
-    heads,
-    kvHeads: attention.kvHeads,
-    kvWidth: attention.kvWidth,
-    pairFlops: 2 * layers * heads * attention.headWidth,
-    expertLayers: hasExperts(config) ? countExpertLayers(config, layers) : 0,
-    denseWeights: layers * attention.weights + feedForward.denseWeights,
-    expertWeights: feedForward.expertWeights,
-    activeShare: feedForward.activeShare,
+  const layers = types.map((type, index) => readLayer(config, type, index));
+  const blocks = layers.flat();
+  const matrices = listStoredMatrices(config, layers);
+  const routed = matrices.filter(({ isRouted }) => isRouted);
+  const caches = blocks.flatMap(({ cache }) => (cache ? [dropIdleWindow(cache, contextLimit)] : []));
+  const vocabulary = config.require('vocab_size');
+  const outputWeights = config.width * vocabulary;
+  // transformers ties the embeddings by default, except in these families.
+  const isTied = config.flag('tie_word_embeddings') ?? !/llama|mi[sx]tral|qwen|deepseek|nemotron/.test(config.type);
+  const shape = {
+    layers: blocks.length / 2,
+    expertLayers: routed.length,
+    width: config.width,
+    vocabulary,
+    matrices,
+    caches,
+    denseWeights: sumWeights(matrices) - sumWeights(routed),
+    expertWeights: sumWeights(routed),
+    activeShare: routed.length === 0 ? 1 : readActiveShare(config),
     outputWeights,
-    inputWeights: isTied ? 0 : outputWeights,
+    inputWeights: (isTied ? 0 : outputWeights) + types.length * countLayerInputs(config),
+    encoderWeights: countEncoder(config.values['vision_config']) + countEncoder(config.values['audio_config']),
+    positionValues: countPositionValues(config, contextLimit),
     contextLimit,
-    untested: listUntested(config, contextLimit),
   };
+  return { ...shape, untested: listUntested(config, shape) };
 }
 
 export function countWeights(shape: ModelShape): number {
-  return shape.denseWeights + shape.expertWeights + shape.outputWeights + shape.inputWeights;
+  return shape.denseWeights + shape.expertWeights + shape.outputWeights + shape.inputWeights + shape.encoderWeights;
 }
 
-function checkKind(config: ModelConfig): void {
+function sumWeights(matrices: readonly Matrix[]): number {
+  return matrices.reduce((sum, { weights }) => sum + weights, 0);
+}
+
+function checkIsDecoder(config: ModelConfig): void {
   const classes = config.list('architectures')?.join();
   const generates =
     classes === undefined ? !/bert|mpnet/.test(config.type) : /CausalLM|LMHead|Generation/.test(classes);
@@ -85,117 +88,80 @@ function checkKind(config: ModelConfig): void {
     throw new EstimateError(
       `this ${config.type} model is not a decoder-only language model, so it has no estimate; give it "reads" and "writes" in the scenario instead`,
     );
-  for (const [pattern, feature] of UNSUPPORTED) {
-    const key = config.findKey(pattern);
-    if (key !== undefined)
-      throw new EstimateError(
-        `the model has ${feature} (${key}), which the estimate does not cover; measure a server with \`watershed profile URL\``,
-      );
-  }
 }
 
-/** Returns the figures of one layer. */
-function readAttention(config: ModelConfig, width: number, heads: number) {
-  const latent = config.count('kv_lora_rank');
-  if (latent !== undefined) {
-    const rotary = config.require('qk_rope_head_dim');
-    const plain = config.require('qk_nope_head_dim');
-    const value = config.require('v_head_dim');
-    const rank = config.count('q_lora_rank');
-    const queryWidth = heads * (plain + rotary);
-    const queries = rank === undefined ? width * queryWidth : rank * (width + queryWidth);
-    const keysAndValues = width * (latent + rotary) + latent * heads * (plain + value);
-    return {
-      weights: queries + keysAndValues + heads * value * width,
-      kvHeads: 1,
-      kvWidth: latent + rotary,
-      headWidth: plain + rotary + value,
-    };
-  }
-  const isMultiQuery = config.flag('multi_query') && !config.flag('new_decoder_architecture');
-  const kvHeads = isMultiQuery
-    ? 1
-    : (config.count('num_key_value_heads', 'num_kv_heads', 'n_head_kv') ?? heads);
-  if (heads % kvHeads !== 0)
-    throw new EstimateError(`${kvHeads} KV heads do not divide ${heads} attention heads; correct the file`);
-  const key = config.count('head_dim') ?? width / heads;
-  const kvWidth = key + (config.count('v_head_dim') ?? key);
-  return { weights: width * kvWidth * (heads + kvHeads), kvHeads, kvWidth, headWidth: kvWidth };
+function readLayer(config: ModelConfig, type: LayerType, index: number): Block[] {
+  if (type === 'mlp') return [readDense(config, index)];
+  if (type === 'moe') return [readExperts(config)];
+  if (type === 'mamba') return [readMamba(config)];
+  const first = type === 'delta' ? readGatedDelta(config) : readAttention(config, type, index);
+  return config.type === 'nemotron_h' ? [first] : [first, readFeedForward(config, index)];
 }
 
-/** Returns the weights of all layers. */
-function readFeedForward(config: ModelConfig, width: number, layers: number) {
-  const isGated = hasGate(config);
-  const weightsPerUnit = (isGated ? 3 : 2) * width;
-  const keys = ['intermediate_size', 'n_inner', 'ffn_dim', 'ffn_hidden_size'];
-  const units = isGated ? config.require(...keys) : (config.count(...keys) ?? 4 * width);
-  if (!hasExperts(config))
-    return { denseWeights: layers * units * weightsPerUnit, expertWeights: 0, activeShare: 1 };
-
-  const experts = config.require(...EXPERT_KEYS);
-  const active = config.require('num_experts_per_tok', 'num_experts_per_token', 'moe_k', 'moe_topk');
-  if (active > experts)
-    throw new EstimateError(`a token cannot use ${active} of ${experts} experts; correct the file`);
-  const expertUnits = config.count('moe_intermediate_size') ?? units;
-  // Llama 4 has one shared expert, which its file does not mention.
-  const shared =
-    config.count('n_shared_experts', 'num_shared_experts', 'moe_num_shared_experts') ??
-    (config.type.startsWith('llama4') ? 1 : 0);
-  const sharedUnits =
-    config.count('shared_expert_intermediate_size', 'shared_intermediate_size') ?? shared * expertUnits;
-  const denseUnits = config.count('intermediate_size_mlp', 'dense_intermediate_size') ?? units;
-  const expertLayers = countExpertLayers(config, layers);
-  return {
-    denseWeights: ((layers - expertLayers) * denseUnits + expertLayers * sharedUnits) * weightsPerUnit,
-    expertWeights: expertLayers * experts * expertUnits * weightsPerUnit,
-    activeShare: active / experts,
-  };
-}
-
-/** A gated feed-forward layer has three matrices instead of two. Only its activation function reveals that. */
-function hasGate({ values, type }: ModelConfig): boolean {
-  const activation = values['hidden_act'] ?? values['activation_function'];
-  if (activation === undefined) return 'intermediate_size' in values;
-  if (/silu|swish|glu/i.test(String(activation)) || type.startsWith('gemma')) return true;
-  if (/elu/i.test(String(activation))) return false;
-  throw new EstimateError(
-    'the activation function is unknown; set hidden_act to "silu" if the layers are gated, and to "gelu" if not',
+function listStoredMatrices(config: ModelConfig, layers: readonly Block[][]): StoredMatrix[] {
+  const leastBytesOf = readLeastBytes(config);
+  return layers.flatMap((blocks, index) =>
+    blocks.flatMap(({ matrices }) =>
+      matrices.map((matrix) => {
+        const name = config.type === 'nemotron_h' ? matrix.name.replace(/^\w+/, 'mixer') : matrix.name;
+        return { ...matrix, leastBytes: leastBytesOf(`layers.${index}.${name}`) };
+      }),
+    ),
   );
 }
 
-/** Any mention counts, so that experts under unknown names are refused instead of being left out. */
-function hasExperts(config: ModelConfig): boolean {
-  return config.count(...EXPERT_KEYS) !== 1 && config.findKey(/experts|^moe_/) !== undefined;
-}
-
-function countExpertLayers(config: ModelConfig, layers: number): number {
-  const pattern = config.list('moe_layer_freq');
-  if (pattern !== undefined) return pattern.slice(0, layers).filter(Boolean).length;
-  const step = config.count('moe_layer_freq', 'decoder_sparse_step', 'interleave_moe_layer_step') ?? 1;
-  const dense =
-    config.count('first_k_dense_replace', 'moe_layer_start_index') ??
-    config.list('mlp_only_layers')?.length ??
-    0;
-  return Math.max(0, Math.floor((layers - dense) / step));
+/** A window that holds the longest context is full attention. */
+function dropIdleWindow(cache: LayerCache, contextLimit = Infinity): LayerCache {
+  return cache.kind === 'tokens' && (cache.window ?? 0) >= contextLimit ? { ...cache, window: undefined } : cache;
 }
 
 function readContextLimit(config: ModelConfig): number | undefined {
   const limit = config.count('max_position_embeddings', 'n_positions', 'max_seq_len');
-  if (limit === 1)
-    throw new EstimateError('a context of one token leaves no room for an answer; correct the file');
+  if (limit === 1) throw new EstimateError('a context of one token leaves no room for an answer; correct the file');
   return limit;
 }
 
-function listUntested(config: ModelConfig, contextLimit = Infinity): string[] {
+/** A small Gemma 4 has a further input table, and three narrow projections, for each layer. */
+function countLayerInputs(config: ModelConfig): number {
+  const width = config.count('hidden_size_per_layer_input');
+  if (width === undefined) return 0;
+  return width * (config.require('vocab_size_per_layer_input', 'vocab_size') + 3 * config.width);
+}
+
+/** Counts the transformer layers of an encoder. Returns 0 if the section does not give their sizes. */
+function countEncoder(section: unknown): number {
+  const values = asValues(section);
+  const find = (...keys: string[]): number | undefined =>
+    keys.map((key) => values[key]).find((value): value is number => typeof value === 'number' && value > 0);
+  const width = find('embed_dim', 'hidden_size', 'vt_hidden_size', 'd_model', 'width') ?? 0;
+  const layers = find('num_hidden_layers', 'depth', 'vt_num_hidden_layers', 'layers') ?? 0;
+  const units = find('intermediate_size', 'vt_intermediate_size') ?? width * (find('mlp_ratio') ?? 4);
+  const isGated = /silu|gemma4|pixtral|qwen2_5/.test(`${values['hidden_act']} ${values['model_type']}`);
+  return layers * width * (4 * width + (isGated ? 3 : 2) * units);
+}
+
+/** vLLM computes the table for the model's whole context, times the factor of a linear scaling. */
+function countPositionValues(config: ModelConfig, contextLimit = 0): number {
+  const { rope_type: type, factor } = asValues(config.values['rope_scaling']);
+  const stretch = type === 'linear' && typeof factor === 'number' && factor > 1 ? factor : 1;
+  return contextLimit * stretch * (config.count('qk_rope_head_dim', 'head_dim') ?? 128);
+}
+
+function listUntested(config: ModelConfig, shape: Omit<ModelShape, 'untested'>): string[] {
+  const { caches, expertLayers, encoderWeights, contextLimit = Infinity } = shape;
   const untested: string[] = [];
   if (!LLAMA_LAYOUT.test(config.type)) untested.push(`the ${config.type} architecture`);
-  if (hasExperts(config)) untested.push('experts');
+  if (expertLayers > 0) untested.push('experts');
   if (config.count('kv_lora_rank') !== undefined) untested.push('latent attention');
-  const window = config.count('sliding_window', 'attention_chunk_size') ?? Infinity;
-  if (window < contextLimit && config.flag('use_sliding_window') !== false)
-    untested.push(`sliding windows (memory and time are overstated beyond ${window} tokens)`);
+  if (caches.some((cache) => cache.kind === 'tokens' && cache.window !== undefined)) untested.push('sliding windows');
+  else if ((readSlidingWindow(config) ?? Infinity) < contextLimit && !config.list('layer_types'))
+    untested.push('sliding windows in unknown layers (counted as full attention)');
+  if (caches.some(({ kind }) => kind === 'state')) untested.push('linear or recurrent layers');
+  if (config.count('num_kv_shared_layers') !== undefined)
+    untested.push('layers that share a cache (long contexts are predicted too fast)');
   if (config.findKey(/^(index_topk|sparse_attention_config)$/) !== undefined)
     untested.push('sparse attention (counted as full attention)');
-  if (config.isMultimodal) untested.push('multimodal models (only the language model is counted)');
+  if (config.isMultimodal)
+    untested.push(`multimodal models (${encoderWeights > 0 ? 'only text is timed' : 'only the language model is counted'})`);
   return untested;
 }

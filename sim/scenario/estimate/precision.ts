@@ -5,19 +5,26 @@ import { asValues, EstimateError, type ModelConfig } from './model-config.ts';
 export const WEIGHT_BYTES = { bf16: 2, fp16: 2, fp8: 1, int8: 1, int4: 0.53, fp4: 0.55 };
 export type Precision = keyof typeof WEIGHT_BYTES;
 
-/** Engines serve unquantised weights in 16 bits, even if they are stored in 32. */
-export function readPrecision({ values }: ModelConfig, modelName = ''): Precision {
+export function readQuantisation({ values }: ModelConfig): ModelConfig['values'] | undefined {
   const section = values['quantization_config'] ?? values['compression_config'] ?? values['quantization'];
+  return section === undefined ? undefined : asValues(section);
+}
+
+/** A mix of FP4 and FP8 counts as FP4. Engines serve unquantised weights in 16 bits, even if they are stored in 32. */
+export function readPrecision(config: ModelConfig, modelName = ''): Precision {
+  const settings = readQuantisation(config);
   // Some quantisers keep their settings in another file.
-  if (section === undefined && /fp[48]|int[48]|[48]-?bit|awq|gptq|gguf/i.test(modelName))
+  if (settings === undefined && /fp[48]|int[48]|[48]-?bit|awq|gptq|gguf/i.test(modelName))
     throw new EstimateError(
       "the model's name suggests quantised weights, but it has no quantization_config; set --precision",
     );
-  if (section === undefined) return 'bf16';
-  const settings = asValues(section);
-  const method = String(settings['quant_algo'] ?? settings['quant_method']).toLowerCase();
-  if (method.endsWith('fp4')) return 'fp4';
-  if (method.endsWith('fp8')) return 'fp8';
+  if (settings === undefined) return 'bf16';
+  const methods = [settings, ...Object.values(asValues(settings['quantized_layers'])).map(asValues)].map((one) =>
+    String(one['quant_algo'] ?? one['quant_method']).toLowerCase(),
+  );
+  if (methods.some((method) => method.endsWith('fp4'))) return 'fp4';
+  if (methods[0].endsWith('fp8') || (methods.length > 1 && methods.slice(1).every((one) => one.endsWith('fp8'))))
+    return 'fp8';
   if (settings['load_in_4bit'] === true) return 'int4';
   if (settings['load_in_8bit'] === true) return 'int8';
   const groups = Object.values(asValues(settings['config_groups'])).map((group) => {

@@ -3,7 +3,8 @@
  * whichever is slower (a roofline model), plus the engine's overheads and the exchanges between GPUs.
  */
 import type { Curve, Timings } from '../base/profile-schema.ts';
-import { kvBytesOf, type Server } from './memory.ts';
+import { kvBytesOf } from './kv-cache.ts';
+import type { Server } from './memory.ts';
 import { WEIGHT_BYTES } from './precision.ts';
 
 /** Fitted by `npm run bench -- estimate FOLDER --fit`. They are the same for every model, GPU and engine. */

@@ -1,7 +1,9 @@
 import { expect } from 'chai';
 import { LLAMA_CONFIGS, llamaServer } from '../../../../bench/estimate/published.ts';
 import { describeAccuracy } from '../../../../sim/scenario/estimate/accuracy.ts';
-import { checkServer, kvBytesOf, kvCapacityOf } from '../../../../sim/scenario/estimate/memory.ts';
+import { kvBytesOf } from '../../../../sim/scenario/estimate/kv-cache.ts';
+import { kvCapacityOf } from '../../../../sim/scenario/estimate/memory.ts';
+import { checkServer } from '../../../../sim/scenario/estimate/memory-fit.ts';
 import { EstimateError, ModelConfig } from '../../../../sim/scenario/estimate/model-config.ts';
 import { countWeights, readShape } from '../../../../sim/scenario/estimate/model-shape.ts';
 import { readPrecision } from '../../../../sim/scenario/estimate/precision.ts';
@@ -51,7 +53,8 @@ const MODELS = [
   {
     name: 'Gemma 3 4B, which is nested and omits defaults',
     billions: 3.88,
-    kvBytes: 139_264,
+    // vLLM pads the 34 layers to 35.
+    kvBytes: 143_360,
     untested: /sliding windows.*multimodal/,
     config: {
       model_type: 'gemma3',
