@@ -110,6 +110,10 @@ const BENCHMARKS: Record<string, Benchmark> = {
       'estimated profiles against published benchmarks and two vLLM runs  FOLDER [--plot FILE] [--fit]',
     load: () => import('./estimate.ts'),
   },
+  memory: {
+    summary: "estimated weights and KV caches against vLLM's logs  FOLDER",
+    load: () => import('./memory.ts'),
+  },
   vllm: {
     summary: 'the shipped 8B profiles against two measured vLLM runs  FOLDER [--plot FILE]',
     load: () => import('./vllm.ts'),
