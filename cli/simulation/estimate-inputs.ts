@@ -48,7 +48,9 @@ async function downloadModel(text: string): ReturnType<typeof readModel> {
       `${source.repository} has no ${CONFIG} of up to 16 MiB; name the original model's repository`,
     );
   await cached.fetch(file, () => {});
-  const quantisation = cached.listing.files.find(({ name, size }) => name === QUANTISATION && size <= MAX_BYTES);
+  const quantisation = cached.listing.files.find(
+    ({ name, size }) => name === QUANTISATION && size <= MAX_BYTES,
+  );
   if (quantisation !== undefined) await cached.fetch(quantisation, () => {});
   // The revision is not remembered, because that would hide an earlier commit whose weights are in the cache.
   return { config: readConfig(join(cached.snapshot, CONFIG)), label: source.repository };

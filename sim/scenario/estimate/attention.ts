@@ -40,7 +40,9 @@ function readOverrides(config: ModelConfig, type: AttentionType, index: number):
   }
   return {
     head_dim: config.count('global_head_dim') ?? 512,
-    num_key_value_heads: config.flag('attention_k_eq_v') ? config.count('num_global_key_value_heads') : undefined,
+    num_key_value_heads: config.flag('attention_k_eq_v')
+      ? config.count('num_global_key_value_heads')
+      : undefined,
   };
 }
 
@@ -54,7 +56,9 @@ function readWindow(config: ModelConfig, type: AttentionType): number | undefine
 function readGrouped(config: ModelConfig, heads: number) {
   const { width } = config;
   const isMultiQuery = config.flag('multi_query') && !config.flag('new_decoder_architecture');
-  const kvHeads = isMultiQuery ? 1 : (config.count('num_key_value_heads', 'num_kv_heads', 'n_head_kv') ?? heads);
+  const kvHeads = isMultiQuery
+    ? 1
+    : (config.count('num_key_value_heads', 'num_kv_heads', 'n_head_kv') ?? heads);
   if (heads % kvHeads !== 0)
     throw new EstimateError(`${kvHeads} KV heads do not divide ${heads} attention heads; correct the file`);
   const key = config.count('head_dim', 'attention_head_dim') ?? width / heads;

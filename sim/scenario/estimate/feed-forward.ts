@@ -11,7 +11,9 @@ export function readFeedForward(config: ModelConfig, index: number): Block {
 }
 
 export function readDense(config: ModelConfig, index: number): Block {
-  const ownUnits = hasExperts(config) ? config.count('intermediate_size_mlp', 'dense_intermediate_size') : undefined;
+  const ownUnits = hasExperts(config)
+    ? config.count('intermediate_size_mlp', 'dense_intermediate_size')
+    : undefined;
   const isDoubled = config.flag('use_double_wide_mlp') && sharesCache(config, index);
   return { matrices: listMatrices(config, 'mlp', (ownUnits ?? readUnits(config)) * (isDoubled ? 2 : 1)) };
 }
@@ -33,8 +35,11 @@ export function readExperts(config: ModelConfig): Block {
     config.count('n_shared_experts', 'num_shared_experts', 'moe_num_shared_experts') ??
     (config.type.startsWith('llama4') ? 1 : 0);
   const sharedUnits =
-    config.count('shared_expert_intermediate_size', 'shared_intermediate_size', 'moe_shared_expert_intermediate_size') ??
-    shared * units;
+    config.count(
+      'shared_expert_intermediate_size',
+      'shared_intermediate_size',
+      'moe_shared_expert_intermediate_size',
+    ) ?? shared * units;
   const projections = latent === undefined ? [] : ['mlp.fc1_latent_proj', 'mlp.fc2_latent_proj'];
   return {
     matrices: [
@@ -50,8 +55,15 @@ export function readExperts(config: ModelConfig): Block {
 export function readActiveShare(config: ModelConfig): number {
   if (!hasExperts(config)) return 1;
   const experts = config.require(...EXPERT_KEYS);
-  const active = config.require('num_experts_per_tok', 'num_experts_per_token', 'moe_k', 'moe_topk', 'top_k_experts');
-  if (active > experts) throw new EstimateError(`a token cannot use ${active} of ${experts} experts; correct the file`);
+  const active = config.require(
+    'num_experts_per_tok',
+    'num_experts_per_token',
+    'moe_k',
+    'moe_topk',
+    'top_k_experts',
+  );
+  if (active > experts)
+    throw new EstimateError(`a token cannot use ${active} of ${experts} experts; correct the file`);
   return active / experts;
 }
 

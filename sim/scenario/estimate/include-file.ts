@@ -51,7 +51,9 @@ export function formatEstimate(server: Server, { name, model, scale, omitModel }
     stringify({ templates: { [name]: template } }),
     formatProfile(name, describeServer(server), timings, {
       model,
-      estimate: [describeAccuracy(server, scale !== undefined), describeTightFit(server)].filter(Boolean).join('; '),
+      estimate: [describeAccuracy(server, scale !== undefined), describeTightFit(server)]
+        .filter(Boolean)
+        .join('; '),
       gpus,
       kvCapacity: kvCapacityOf(server),
       contextLimit: shape.contextLimit,

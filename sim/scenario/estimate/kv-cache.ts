@@ -40,7 +40,9 @@ export function cacheLayersOf(model: SplitModel): readonly CacheLayers[] | undef
 export function pairFlopsOf(model: SplitModel): number {
   const flops = model.shape.caches.reduce(
     (sum, cache) =>
-      cache.kind === 'state' ? sum : sum + cache.pairFlops * Math.min(TYPICAL_LONG_CONTEXT, cache.window ?? Infinity),
+      cache.kind === 'state'
+        ? sum
+        : sum + cache.pairFlops * Math.min(TYPICAL_LONG_CONTEXT, cache.window ?? Infinity),
     0,
   );
   const attention = cacheLayersOf(model)?.filter(({ window }) => window !== 1);
@@ -59,7 +61,8 @@ function listGroups({ shape, gpus, kvBits }: SplitModel): Group[] {
   return kinds.map((same) => {
     const [cache] = same;
     // With more GPUs than KV heads, the heads are replicated.
-    const layerBytes = cache.kind === 'state' ? cache.bytes : (Math.max(cache.kvHeads, gpus) * cache.kvWidth * kvBits) / 8;
+    const layerBytes =
+      cache.kind === 'state' ? cache.bytes : (Math.max(cache.kvHeads, gpus) * cache.kvWidth * kvBits) / 8;
     return { cache, bytes: Math.ceil(same.length / setSize) * setSize * layerBytes };
   });
 }

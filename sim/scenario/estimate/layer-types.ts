@@ -63,9 +63,12 @@ export function readLayerTypes(config: ModelConfig): LayerType[] {
   const listed = readListedTypes(config);
   const keys = ['num_hidden_layers', 'n_layer', 'n_layers', 'num_layers'];
   const count = config.count(...keys) ?? listed?.length ?? config.require(...keys);
-  if (count > MAX_LAYERS) throw new EstimateError(`the model has ${count} layers; the limit is ${MAX_LAYERS}`);
+  if (count > MAX_LAYERS)
+    throw new EstimateError(`the model has ${count} layers; the limit is ${MAX_LAYERS}`);
   if (listed !== undefined && listed.length < count)
-    throw new EstimateError(`the model has ${count} layers, but types for only ${listed.length}; correct the file`);
+    throw new EstimateError(
+      `the model has ${count} layers, but types for only ${listed.length}; correct the file`,
+    );
   // Further entries describe the layers for speculative decoding.
   const types = listed?.slice(0, count) ?? Array.from({ length: count }, (_, i) => defaultTypeOf(config, i));
   if (!types.some((type) => /full|sliding|chunked/.test(type))) throw notCovered('no layer with attention');
@@ -109,15 +112,20 @@ function readListedTypes(config: ModelConfig): LayerType[] | undefined {
 }
 
 function defaultTypeOf(config: ModelConfig, index: number): LayerType {
-  const fullEvery = (period: number, other: LayerType): LayerType => ((index + 1) % period === 0 ? 'full' : other);
-  if (GATED_DELTA_MODELS.test(config.type)) return fullEvery(config.count('full_attention_interval') ?? 4, 'delta');
+  const fullEvery = (period: number, other: LayerType): LayerType =>
+    (index + 1) % period === 0 ? 'full' : other;
+  if (GATED_DELTA_MODELS.test(config.type))
+    return fullEvery(config.count('full_attention_interval') ?? 4, 'delta');
   if (config.type.startsWith('llama4') && config.count('attention_chunk_size') !== undefined) {
-    if (config.list('no_rope_layers')?.length) return config.list('no_rope_layers')![index] ? 'chunked' : 'full';
+    if (config.list('no_rope_layers')?.length)
+      return config.list('no_rope_layers')![index] ? 'chunked' : 'full';
     return fullEvery(config.count('no_rope_layer_interval') ?? 4, 'chunked');
   }
   if (readSlidingWindow(config) === undefined) return 'full';
   if (/^qwen[23]$/.test(config.type) && config.flag('use_sliding_window'))
     return index < (config.count('max_window_layers') ?? 0) ? 'full' : 'sliding';
   const period = FULL_ATTENTION_PERIODS.find(([family]) => family.test(config.type))?.[1];
-  return period === undefined ? 'full' : fullEvery(config.count('sliding_window_pattern') ?? period, 'sliding');
+  return period === undefined
+    ? 'full'
+    : fullEvery(config.count('sliding_window_pattern') ?? period, 'sliding');
 }

@@ -13,10 +13,11 @@ const GPU_COUNTS = Array.from({ length: 16 }, (_, i) => i + 1);
 const NOTABLE_ERROR = 0.1;
 const HIGH_MEMORY_SHARE = 0.95;
 
-/** The error to allow for, in bytes. An encoder adds to it, because vLLM also measures a pass with images. */
+/** The error to allow for, in bytes. vLLM also measures a pass through an encoder, and its FP4 kernels pad weights. */
 export function memoryErrorOf(server: Server): number {
   const gibPerGpu = server.shape.encoderWeights > 0 ? 1.75 : 0.75;
-  return server.gpus * gibPerGpu * 2 ** 30 + 0.01 * weightBytesOf(server);
+  const shareOfWeights = server.precision === 'fp4' ? 0.04 : 0.01;
+  return server.gpus * gibPerGpu * 2 ** 30 + shareOfWeights * weightBytesOf(server);
 }
 
 /** Throws an EstimateError that lists what would work instead. */
@@ -56,7 +57,8 @@ export function describeMemory(server: Server): string[] {
     return `${formatCount(count)} ${count === 1 ? 'request' : 'requests'} of ${formatCount(tokens)} tokens`;
   };
   const longest = Math.min(longestContextOf(layers, capacity), server.shape.contextLimit ?? Infinity);
-  if (longest <= MIN_CONTEXT || longest === Infinity) return [`${weights} ${describeRequests(Math.min(longest, MIN_CONTEXT))}`];
+  if (longest <= MIN_CONTEXT || longest === Infinity)
+    return [`${weights} ${describeRequests(Math.min(longest, MIN_CONTEXT))}`];
   return [`${weights} ${describeRequests(MIN_CONTEXT)},`, `or ${describeRequests(longest)}`];
 }
 
@@ -92,7 +94,9 @@ function canSplit({ shape, gpus }: Server): boolean {
 }
 
 function fits(server: Server, extraBytes = 0): boolean {
-  return canSplit(server) && kvCapacityOf(server, extraBytes) >= cacheTokensOf(cacheLayersOf(server), MIN_CONTEXT);
+  return (
+    canSplit(server) && kvCapacityOf(server, extraBytes) >= cacheTokensOf(cacheLayersOf(server), MIN_CONTEXT)
+  );
 }
 
 /** Returns the fewest of these GPUs at each precision, and the fewest and smallest of the other GPUs. */

@@ -17,7 +17,7 @@ export interface Server {
 
 const GIB = 2 ** 30;
 
-/** The default of vLLM 0.19. Later versions use 0.92 but also subtract their CUDA graphs, which leaves about as much. */
+/** The default of vLLM 0.19. That version does not subtract its CUDA graphs from the share. */
 export const DEFAULT_MEMORY_SHARE = 0.9;
 
 /** The reserve on each GPU: the means of vLLM's logs for Llama models, which a test recomputes. */
@@ -56,7 +56,13 @@ export function weightBytesOf(server: Server): number {
 }
 
 /** The memory for the weights and the KV cache, on all GPUs. */
-export function usableBytesOf({ shape, gpu, gpuName, gpus, memoryShare = DEFAULT_MEMORY_SHARE }: Server): number {
+export function usableBytesOf({
+  shape,
+  gpu,
+  gpuName,
+  gpus,
+  memoryShare = DEFAULT_MEMORY_SHARE,
+}: Server): number {
   // vLLM chooses its default `max_num_seqs` by this rule.
   const batch = gpu.memory >= 70 * GIB && !/a100/i.test(gpuName) ? 1_024 : 256;
   const peakBytes = Math.max(LEAST_PEAK_BYTES, batch * shape.vocabulary * RESERVE.bytesPerLogit);

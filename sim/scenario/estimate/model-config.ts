@@ -8,7 +8,14 @@ type Values = Readonly<Record<string, unknown>>;
 const MAX_COUNT = 100_000_000;
 
 /** Gemma 3's published files omit the values that are defaults in transformers. */
-const GEMMA_3 = { vocab_size: 262_208, num_attention_heads: 8, num_key_value_heads: 4, head_dim: 256, max_position_embeddings: 131_072, sliding_window: 4_096 };
+const GEMMA_3 = {
+  vocab_size: 262_208,
+  num_attention_heads: 8,
+  num_key_value_heads: 4,
+  head_dim: 256,
+  max_position_embeddings: 131_072,
+  sliding_window: 4_096,
+};
 
 export function asValues(value: unknown): Values {
   return typeof value === 'object' && value !== null ? (value as Values) : {};

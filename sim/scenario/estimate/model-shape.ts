@@ -52,7 +52,8 @@ export function readShape(config: ModelConfig): ModelShape {
   const vocabulary = config.require('vocab_size');
   const outputWeights = config.width * vocabulary;
   // transformers ties the embeddings by default, except in these families.
-  const isTied = config.flag('tie_word_embeddings') ?? !/llama|mi[sx]tral|qwen|deepseek|nemotron/.test(config.type);
+  const isTied =
+    config.flag('tie_word_embeddings') ?? !/llama|mi[sx]tral|qwen|deepseek|nemotron/.test(config.type);
   const shape = {
     layers: blocks.length / 2,
     expertLayers: routed.length,
@@ -65,7 +66,8 @@ export function readShape(config: ModelConfig): ModelShape {
     activeShare: routed.length === 0 ? 1 : readActiveShare(config),
     outputWeights,
     inputWeights: (isTied ? 0 : outputWeights) + types.length * countLayerInputs(config),
-    encoderWeights: countEncoder(config.values['vision_config']) + countEncoder(config.values['audio_config']),
+    encoderWeights:
+      countEncoder(config.values['vision_config']) + countEncoder(config.values['audio_config']),
     positionValues: countPositionValues(config, contextLimit),
     contextLimit,
   };
@@ -73,7 +75,9 @@ export function readShape(config: ModelConfig): ModelShape {
 }
 
 export function countWeights(shape: ModelShape): number {
-  return shape.denseWeights + shape.expertWeights + shape.outputWeights + shape.inputWeights + shape.encoderWeights;
+  return (
+    shape.denseWeights + shape.expertWeights + shape.outputWeights + shape.inputWeights + shape.encoderWeights
+  );
 }
 
 function sumWeights(matrices: readonly Matrix[]): number {
@@ -112,12 +116,15 @@ function listStoredMatrices(config: ModelConfig, layers: readonly Block[][]): St
 
 /** A window that holds the longest context is full attention. */
 function dropIdleWindow(cache: LayerCache, contextLimit = Infinity): LayerCache {
-  return cache.kind === 'tokens' && (cache.window ?? 0) >= contextLimit ? { ...cache, window: undefined } : cache;
+  return cache.kind === 'tokens' && (cache.window ?? 0) >= contextLimit
+    ? { ...cache, window: undefined }
+    : cache;
 }
 
 function readContextLimit(config: ModelConfig): number | undefined {
   const limit = config.count('max_position_embeddings', 'n_positions', 'max_seq_len');
-  if (limit === 1) throw new EstimateError('a context of one token leaves no room for an answer; correct the file');
+  if (limit === 1)
+    throw new EstimateError('a context of one token leaves no room for an answer; correct the file');
   return limit;
 }
 
@@ -153,7 +160,8 @@ function listUntested(config: ModelConfig, shape: Omit<ModelShape, 'untested'>):
   if (!LLAMA_LAYOUT.test(config.type)) untested.push(`the ${config.type} architecture`);
   if (expertLayers > 0) untested.push('experts');
   if (config.count('kv_lora_rank') !== undefined) untested.push('latent attention');
-  if (caches.some((cache) => cache.kind === 'tokens' && cache.window !== undefined)) untested.push('sliding windows');
+  if (caches.some((cache) => cache.kind === 'tokens' && cache.window !== undefined))
+    untested.push('sliding windows');
   else if ((readSlidingWindow(config) ?? Infinity) < contextLimit && !config.list('layer_types'))
     untested.push('sliding windows in unknown layers (counted as full attention)');
   if (caches.some(({ kind }) => kind === 'state')) untested.push('linear or recurrent layers');
@@ -162,6 +170,8 @@ function listUntested(config: ModelConfig, shape: Omit<ModelShape, 'untested'>):
   if (config.findKey(/^(index_topk|sparse_attention_config)$/) !== undefined)
     untested.push('sparse attention (counted as full attention)');
   if (config.isMultimodal)
-    untested.push(`multimodal models (${encoderWeights > 0 ? 'only text is timed' : 'only the language model is counted'})`);
+    untested.push(
+      `multimodal models (${encoderWeights > 0 ? 'only text is timed' : 'only the language model is counted'})`,
+    );
   return untested;
 }

@@ -1,8 +1,8 @@
 /** The formats of weights, and how a config.json declares them. */
 import { asValues, EstimateError, type ModelConfig } from './model-config.ts';
 
-/** Bytes per weight. The 4-bit formats include a scale for each group of weights. */
-export const WEIGHT_BYTES = { bf16: 2, fp16: 2, fp8: 1, int8: 1, int4: 0.53, fp4: 0.55 };
+/** Bytes per weight. The 4-bit formats include a scale for each group: 128 weights in int4, and 16 in NVFP4. */
+export const WEIGHT_BYTES = { bf16: 2, fp16: 2, fp8: 1, int8: 1, int4: 0.53, fp4: 0.5625 };
 export type Precision = keyof typeof WEIGHT_BYTES;
 
 export function readQuantisation({ values }: ModelConfig): ModelConfig['values'] | undefined {
@@ -19,11 +19,14 @@ export function readPrecision(config: ModelConfig, modelName = ''): Precision {
       "the model's name suggests quantised weights, but it has no quantization_config; set --precision",
     );
   if (settings === undefined) return 'bf16';
-  const methods = [settings, ...Object.values(asValues(settings['quantized_layers'])).map(asValues)].map((one) =>
-    String(one['quant_algo'] ?? one['quant_method']).toLowerCase(),
+  const methods = [settings, ...Object.values(asValues(settings['quantized_layers'])).map(asValues)].map(
+    (one) => String(one['quant_algo'] ?? one['quant_method']).toLowerCase(),
   );
   if (methods.some((method) => method.endsWith('fp4'))) return 'fp4';
-  if (methods[0].endsWith('fp8') || (methods.length > 1 && methods.slice(1).every((one) => one.endsWith('fp8'))))
+  if (
+    methods[0].endsWith('fp8') ||
+    (methods.length > 1 && methods.slice(1).every((one) => one.endsWith('fp8')))
+  )
     return 'fp8';
   if (settings['load_in_4bit'] === true) return 'int4';
   if (settings['load_in_8bit'] === true) return 'int8';

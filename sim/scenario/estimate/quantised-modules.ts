@@ -5,7 +5,14 @@ import { readQuantisation } from './precision.ts';
 type Matcher = (name: string) => boolean;
 
 /** The names of the list in transformers, compressed-tensors, ModelOpt, bitsandbytes, vLLM and Quark. */
-const SKIP_KEYS = ['modules_to_not_convert', 'ignore', 'exclude_modules', 'llm_int8_skip_modules', 'ignored_layers', 'exclude'];
+const SKIP_KEYS = [
+  'modules_to_not_convert',
+  'ignore',
+  'exclude_modules',
+  'llm_int8_skip_modules',
+  'ignored_layers',
+  'exclude',
+];
 /** The paths under which checkpoints store a language model's layers. */
 const ROOTS = ['', 'model.', 'model.language_model.', 'language_model.model.', 'backbone.'];
 
@@ -18,14 +25,28 @@ export function readLeastBytes(config: ModelConfig): (name: string) => number {
   const isListed = matchAny(listed.map(([name]) => name));
   const groups = Object.values(asValues(settings['config_groups'])).map(asValues);
   const hasEightBits = matchAny([
-    ...listed.filter(([, format]) => String(asValues(format)['quant_algo']).includes('FP8')).map(([name]) => name),
+    ...listed
+      .filter(([, format]) => String(asValues(format)['quant_algo']).includes('FP8'))
+      .map(([name]) => name),
     ...groups.flatMap(({ weights, targets }) => (asValues(weights)['num_bits'] === 8 ? (targets ?? []) : [])),
   ]);
+  const groupedBytes = Math.max(
+    readGroupedBytes(settings['bits'], settings['group_size']),
+    ...groups
+      .map(({ weights }) => asValues(weights))
+      .filter(({ type }) => type === 'int')
+      .map((weights) => readGroupedBytes(weights['num_bits'], weights['group_size'])),
+  );
   return (name) => {
     const isRouter = name.endsWith('.gate');
     if (isRouter || isSkipped(name) || (listed.length > 0 && !isListed(name))) return 2;
-    return hasEightBits(name) ? 1 : 0;
+    return hasEightBits(name) ? 1 : groupedBytes;
   };
+}
+
+/** Each group of 4-bit integers has a 16-bit scale, so small groups take more memory. */
+function readGroupedBytes(bits: unknown, groupSize: unknown): number {
+  return bits === 4 && typeof groupSize === 'number' && groupSize >= 1 ? 0.5 + 2 / groupSize : 0;
 }
 
 /** An entry is a part of a module's path, a pattern with `*`, or a regular expression after `re:`. */
@@ -66,5 +87,7 @@ function compilePattern(text: string): RegExp {
 /** Returns `a`, `a.b` and `b` for `a.b`. */
 function listSubpaths(name: string): string[] {
   const parts = name.split('.');
-  return parts.flatMap((_, start) => parts.slice(start).map((__, i) => parts.slice(start, start + i + 1).join('.')));
+  return parts.flatMap((_, start) =>
+    parts.slice(start).map((__, i) => parts.slice(start, start + i + 1).join('.')),
+  );
 }
