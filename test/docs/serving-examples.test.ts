@@ -33,4 +33,17 @@ describe('the serving examples', () => {
       expect(policy / baseline).to.be.within(from, to);
     });
   }
+
+  it('scaling.ts adds servers whose memory fills before their slots', async () => {
+    const extensions = await loadExtensions([join(FOLDER, 'scaling.ts')]);
+    const settings = [
+      { path: 'clusters.france.scaling.policy', value: 'follow-load' },
+      { path: 'clusters.france.nodes.h100.slots', value: 64 },
+      { path: 'clusters.france.nodes.h100.kvCapacity', value: 10_000 },
+      { path: 'warmUp', value: '3min' },
+    ];
+    const scenario = loadScenario(join(FOLDER, 'scaling.yaml'), { settings, extensions });
+    const { withinObjective, judged } = simulate(scenario, { fast: true }).summary().serving!.total;
+    expect(withinObjective / judged).to.be.above(0.8);
+  });
 });

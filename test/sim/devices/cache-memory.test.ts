@@ -4,6 +4,7 @@ import { simulate } from '../../../sim/run/simulate.ts';
 import { profileSchema, type Timings } from '../../../sim/scenario/base/profile-schema.ts';
 import { formatProfile } from '../../../sim/scenario/models/fit-profile.ts';
 import { measure } from '../../../sim/study/measures.ts';
+import { World } from '../../../sim/world/world.ts';
 import { ask, scenarioOf } from '../support/profile-scenario.ts';
 
 const MS = 1_000;
@@ -84,6 +85,21 @@ describe('a run that is limited by KV memory', () => {
     ]) {
       expect(measure(summary)).to.include({ 'memory wait, s': 0, preemptions: 0 });
       expect(summary.warnings).to.equal(undefined);
+    }
+  });
+
+  it('counts the memory that jobs hold or wait for, also between the events of the batch', () => {
+    const world = new World(scenarioOf([ask(10_000), ask(10_600)], { gpu: { kvCapacity: 201 } }));
+    const gpu = world.machines.find(({ spec }) => spec.profile !== undefined)!;
+    world.start();
+    for (const [ms, tokens] of [
+      [9_000, 0],
+      [10_400, 130],
+      [10_900, 180 + 100],
+      [13_000, 0],
+    ]) {
+      world.run(ms * MS);
+      expect(world.stepper.batches.countWantedMemory(gpu), `at ${ms} ms`).to.be.closeTo(tokens, 2);
     }
   });
 

@@ -82,7 +82,7 @@ describe('the inventory of denominators', () => {
         profiles: { quick: { prefill: { 1: '1ms' }, decode: { 1: '1ms' } } },
         faults: [OUTAGES[0]],
       },
-      { profile: 'quick', prefixCache: 1_000 },
+      { profile: 'quick', kvCapacity: 100_000, prefixCache: 1_000 },
     );
     const summary = simulate(scenario).summary();
     // These sections would need an extension, a vote and a recorded pilot.
