@@ -10,7 +10,7 @@ import {
   type CliCommand,
 } from '../terminal/command.ts';
 import type { StudyOptions } from './study.ts';
-import { addStatisticsOptions } from './study-options.ts';
+import { addStatisticsOptions, parseGoal } from './study-options.ts';
 import type { WorkerOptions } from './worker.ts';
 
 export function addExperimentCommands(program: CliCommand): void {
@@ -40,8 +40,14 @@ export function addExperimentCommands(program: CliCommand): void {
       repeatable,
     )
     .option('--design <file>', 'CSV file with a column for each --set path and a row for each variant')
+    .option(
+      '--goal <percent>',
+      'if you vary a number of compute nodes: the share of requests for which a fleet must meet the objective (default: 99%)',
+      parseGoal,
+    )
     .examples(
       'sweep scenarios/small-world.yaml --set parameters.retries=0,1,2',
+      'sweep my.yaml --set clusters.site.nodes.gpu=1..4 --goal 95%',
       'sweep my-scenario.yaml --design rows.csv --seeds 1..5',
       'sweep my-scenario.yaml --design rows.csv --until-width answered=5',
     );

@@ -39,6 +39,14 @@ function parseWidth(text: string): StatisticsOptions['untilWidth'] {
   return { metric, width: Number(number) };
 }
 
+export function parseGoal(text: string): number {
+  const goal = Number(/^\s*(\d+(?:\.\d+)?)\s*%?\s*$/.exec(text)?.[1]);
+  // A goal such as 0.99 is probably meant as a fraction.
+  if (!(goal > 1 && goal <= 100))
+    throw new InvalidArgumentError('Expected a percentage above 1% and up to 100%, e.g. 99.9%.');
+  return goal;
+}
+
 /** Options that do not affect the results. A Redis URL may also contain a password. */
 const PLACES = /^--(redis|jobs|out)(=|$)/;
 

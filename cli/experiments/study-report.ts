@@ -9,17 +9,19 @@ import { hasMemberRows } from '../../sim/scenario/aggregate/resolved-members.ts'
 import { holdsPersonalRows } from '../../sim/scenario/personal-rows.ts';
 import { explainStudyIncomes, isByIncome } from '../../viz/figures/incomes.ts';
 import { PERSONAL_DATA } from '../../viz/words/personal-data.ts';
+import type { Factor } from '../../viz/figures/study-data.ts';
 import { findHeadline } from '../../viz/study/headline.ts';
 import { findFactors, labelVariant } from '../../viz/study/labels.ts';
 import { alignColumns, COLUMNS, counted, printLine } from '../terminal/lines.ts';
 import { isSurplus, SURPLUS_BASIS } from '../aggregate/surplus.ts';
 import { ALIKE, formatDifference, formatEstimate, formatValue } from './study-format.ts';
+import { isGrid, tabulateGrid, type Table } from './study-grid.ts';
 import { markShifts, type MarkOf } from './study-shifts.ts';
 import { listWarnings } from './study-warnings.ts';
 import { median } from '../../core/kernel/quantile.ts';
 
 type Rows = string[][];
-type Report = readonly [tables: readonly Rows[], legend: readonly string[]];
+type Report = readonly [tables: readonly Table[], legend: readonly string[]];
 
 /** `words` are those of `--metrics`, which `analysis` has already applied. */
 export function printStudy(study: StudyOutcome, analysis: Analysis, words: readonly string[] = []): void {
@@ -29,7 +31,8 @@ export function printStudy(study: StudyOutcome, analysis: Analysis, words: reado
   if (words.length > 0 && selected.length === 0)
     printLine(`no metric matches ${words.join(', ')}; the metrics are: ${metrics.map(labelOf).join('; ')}`);
   const report = reportStudy(study, analysis);
-  const main = printOpening(report, analysis);
+  const grid = findGrid(variants);
+  const [main, ...cited] = printOpening(report, analysis, grid);
   const isSummary = isLargeDesign(variants);
   const chosen =
     selected.length > 0
@@ -37,9 +40,10 @@ export function printStudy(study: StudyOutcome, analysis: Analysis, words: reado
       : variants.length > 2 && !isSummary
         ? defaultMetrics(analysis, metrics, main)
         : metrics;
-  const shown = [
-    ...new Set([...chosen, ...chosen.flatMap((one) => companionOf(analysis.metrics, one) ?? [])]),
-  ];
+  const companions = chosen.flatMap((one) => companionOf(analysis.metrics, one) ?? []);
+  // The clusters that the headline names follow their total.
+  const details = selected.length > 0 ? [] : cited.filter((one) => !chosen.includes(one));
+  const shown = [...new Set([...chosen.toSpliced(chosen.indexOf(main) + 1, 0, ...details), ...companions])];
   const subject = isSummary
     ? `means of ${counted(variants.length, 'design row')}`
     : 'means with 95 % confidence intervals';
@@ -50,12 +54,17 @@ export function printStudy(study: StudyOutcome, analysis: Analysis, words: reado
   const tabulate = isSummary
     ? designReport
     : ([singleReport, pairReport][variants.length - 1] ?? multiReport);
-  const [tables, legend] = tabulate(analysis, shown, shifts.markOf, variants);
-  for (const rows of tables) {
+  const [tables, legend] =
+    grid === undefined
+      ? tabulate(analysis, shown, shifts.markOf, variants)
+      : gridReport(analysis, shown, shifts.markOf, variants, grid);
+  for (const { title, rows } of tables) {
+    if (title !== undefined) printLine(title);
     for (const line of alignColumns(rows, COLUMNS)) console.log(line);
     printLine();
   }
-  const notes = isSummary ? [] : explainNotation(tables.flat(2), analysis, shown);
+  const cells = tables.flatMap(({ rows }) => rows.flat());
+  const notes = isSummary ? [] : explainNotation(cells, analysis, shown);
   if (shown.some(({ name }) => name.endsWith('adopted first, %')))
     notes.unshift('“adopted first” means that the current tariff stays');
   if (shown.some(isByIncome)) notes.unshift(`“poorest” and “richest”: ${explainStudyIncomes(report)}`);
@@ -67,21 +76,42 @@ export function printStudy(study: StudyOutcome, analysis: Analysis, words: reado
     printLine(`privacy  ${PERSONAL_DATA}`);
 }
 
-/** Prints the main result and the warnings, and returns the result's metric. */
-function printOpening(report: StudyReport, analysis: Analysis): Metric | undefined {
-  const { variants } = report;
+/** Returns the two settings of a study that prints as a grid. Letters replace their long values. */
+function findGrid(variants: readonly Variant[]): Factor[] | undefined {
   const factors = findFactors(variants, variants, new Map());
-  const hasLongValues = factors.some(({ levels }) => levels.some(({ value }) => value.length > LONG));
+  if (!isGrid(variants, factors)) return undefined;
+  const long = factors
+    .flatMap(({ levels }) => levels.map(({ value }) => value))
+    .filter(({ length }) => length > LONG);
+  return factors.map((factor) => ({
+    ...factor,
+    levels: factor.levels.map(({ value }) => ({
+      value,
+      label: long.includes(value) ? letterAt(long.indexOf(value)) : value,
+    })),
+  }));
+}
+
+/** Prints the main result and the warnings. Returns the result's metric, followed by the others that it cites. */
+function printOpening(report: StudyReport, analysis: Analysis, grid?: readonly Factor[]): Metric[] {
+  const { variants } = report;
+  const inFull = new Map(
+    variants.flatMap(({ settings }) => Object.values(settings).map((one) => [one, one])),
+  );
+  const factors = grid ?? findFactors(variants, variants, inFull);
+  const hasLongValues = factors.some(({ levels }) => levels.some(({ label }) => label.length > LONG));
   const nameOf = (i: number): string =>
     hasLongValues
       ? `variant ${variants.length === 2 ? 'AB'[i] : i + 1}`
       : labelVariant(variants[i], factors, new Map()).replaceAll('\u00a0', '');
-  const { metric, text } = findHeadline(report, nameOf);
+  const { metric, text, answers = [], remarks = [], cited = [] } = findHeadline(report, nameOf, factors);
   printLine(`\n${text}`);
+  for (const answer of answers) printLine(`  ${answer.replaceAll('\u00a0', '')}`);
+  if (remarks.length > 0) printLine(remarks.join(' '));
   const warnings = [...describeWarnings(variants, nameOf), ...analysis.warnings];
   if (warnings.length > 0) printLine();
   for (const warning of warnings) printLine(`warning: ${warning}`);
-  return analysis.metrics.at(metric);
+  return [metric, ...cited].map((i) => analysis.metrics[i]);
 }
 
 function explainNotation(cells: readonly string[], analysis: Analysis, shown: readonly Metric[]): string[] {
@@ -93,6 +123,11 @@ function explainNotation(cells: readonly string[], analysis: Analysis, shown: re
       `* significant at 5 % after Holm's correction for ${counted(familySize, 'paired test')}${hint}`,
     );
   }
+  const untested = selected.length === 0 ? shown.find(({ isDetail }) => isDetail) : undefined;
+  if (familySize > 0 && untested !== undefined)
+    notes.push(
+      `single clusters get no star unless you select them, e.g. with --metrics ${untested.name.split(' ')[0]}`,
+    );
   if (cells.some((cell) => cell.includes(ALIKE)))
     notes.push(`${ALIKE}: all runs agree, so there is no interval; other seeds may still differ`);
   const isBounded = variants.some(({ measures, differences }) =>
@@ -113,7 +148,7 @@ function singleReport({ variants: [{ measures }] }: Analysis, metrics: readonly 
     const spread = estimate.isAlike ? '' : `${formatValue(estimate.least)} – ${formatValue(estimate.most)}`;
     return [labelOf(metric), ...formatEstimate(estimate), spread];
   });
-  return [[[['', 'mean', '', 'min – max'], ...rows]], []];
+  return [[{ rows: [['', 'mean', '', 'min – max'], ...rows] }], []];
 }
 
 function pairReport(
@@ -133,7 +168,7 @@ function pairReport(
     ];
   });
   const legend = variants.map((variant, i) => `${'AB'[i]}  ${describeVariant(variant)}`);
-  return [[[['', 'A', 'B', 'B − A', ''], ...rows]], legend];
+  return [[{ rows: [['', 'A', 'B', 'B − A', ''], ...rows] }], legend];
 }
 
 /** Summarises how the rows' means vary, because a design can have thousands of rows. */
@@ -157,7 +192,7 @@ function designReport({ variants }: Analysis, metrics: readonly Metric[], markOf
     ];
   });
   return [
-    [[['', 'median', 'min', 'row', 'max', 'row'], ...rows]],
+    [{ rows: [['', 'median', 'min', 'row', 'max', 'row'], ...rows] }],
     ["estimates.csv has each row's mean and confidence interval, by design_row."],
   ];
 }
@@ -208,7 +243,21 @@ function multiReport(
     beside = isFitting ? [...beside, metric] : [metric];
     tables.push(isFitting ? rows : sideBySide(analysis, beside, markOf));
   }
-  return [tables, legendOf(variants)];
+  return [tables.map((rows) => ({ rows })), legendOf(variants)];
+}
+
+function gridReport(
+  analysis: Analysis,
+  metrics: readonly Metric[],
+  markOf: MarkOf,
+  variants: readonly Variant[],
+  factors: readonly Factor[],
+): Report {
+  const letters = factors.flatMap(({ levels }) => levels.filter(({ value, label }) => value !== label));
+  return [
+    metrics.flatMap((metric) => tabulateGrid(analysis, metric, markOf, variants, factors)),
+    [...new Set(letters.map(({ value, label }) => `${label}: ${value}`))],
+  ];
 }
 
 function sideBySide({ variants }: Analysis, metrics: readonly Metric[], markOf: MarkOf): Rows {

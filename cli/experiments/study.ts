@@ -11,6 +11,7 @@ import { PartLost } from '../../sim/study/log-records.ts';
 import { runOnThreads, type RunWatch } from '../../sim/study/pool.ts';
 import { DEFAULT_MAX_SEEDS, type WidthTarget } from '../../sim/study/precision.ts';
 import { reportStudy } from '../../sim/study/report.ts';
+import { checkGoal } from '../../sim/study/sizing.ts';
 import { checkSize, Study } from '../../sim/study/study.ts';
 import { writeStudyFolder } from '../../sim/study/study-folder.ts';
 import { checkFolder, type TableOptions } from '../../sim/study/table-writer.ts';
@@ -36,6 +37,8 @@ export interface StudyOptions extends TableOptions, StatisticsOptions, ModeOptio
   readonly set?: readonly string[];
   /** A CSV file whose rows are the variants. */
   readonly design?: string;
+  /** The percentage of requests for which a fleet must meet the objective. */
+  readonly goal?: number;
   readonly jobs?: number;
   /** URL of the job queue. Without it, the runs are local. */
   readonly redis?: string;
@@ -92,6 +95,7 @@ async function study(count: number, requests: Iterable<Request>, options: StudyO
   );
   status.clear();
   if (variants === null) return USAGE;
+  checkGoal(variants, options.goal);
   const folder = options.out ?? folderOf(variants);
   checkFolder(folder);
   checkReport(folder);
@@ -150,7 +154,11 @@ async function conclude(runs: Study, failure: Failure, options: StudyOptions): P
     return EXIT_CODES.unknown;
   }
   const words = parseMetricFilter(options.show);
-  const found = analyse(runs.variants, runs.results, { metrics: words, intervals: options.intervals });
+  const found = analyse(runs.variants, runs.results, {
+    metrics: words,
+    intervals: options.intervals,
+    goal: options.goal,
+  });
   const analysis = { ...found, warnings: [...(options.origin?.warnings ?? []), ...found.warnings] };
   // Print the means first, so that they appear even if the tables cannot be written.
   if (options.json === true) console.log(JSON.stringify(reportStudy(runs, analysis)));

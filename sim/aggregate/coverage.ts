@@ -41,7 +41,7 @@ const FIELDS = {
   peerings: 'between exports fromUs untilUs price pays',
   'peerings.pays': 'sharePpm afterUs fromUs isByLevy',
   users: `cluster users fromUs untilUs meanGapUs gapQuantiles contextTokens generatedTokens bytesPerToken deadlineUs
-    asks streaming cancelWithinUs position group thinkUs members traits`,
+    isPoisson asks streaming cancelWithinUs position group thinkUs members traits`,
   'users.asks': 'model weight minTrust allowedRegions',
   economy: `currency tariffs prepaidTokens people spending name fromUs announcedUs fixedMicros lifelineRequests blocks
     renewalPpm jobsPpm levyPpm cashMicros equalRevenue`,

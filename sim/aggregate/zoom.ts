@@ -310,9 +310,10 @@ function writeModel(model: ResolvedScenario['models'][number]): Written {
 }
 
 function writeDemand({
-  workload: { gapQuantiles, contextTokens, generatedTokens, bytesPerToken },
+  workload: { gapQuantiles, isPoisson, contextTokens, generatedTokens, bytesPerToken },
 }: UserGroup): Written {
-  return { gaps: gapQuantiles.map(writeShare), contextTokens, generatedTokens, bytesPerToken };
+  const gaps = isPoisson ? {} : { gaps: gapQuantiles.map(writeShare) };
+  return { ...gaps, contextTokens, generatedTokens, bytesPerToken };
 }
 
 function writeProfile({

@@ -8,6 +8,7 @@ import type { Users } from './users-schema.ts';
 import type { Item } from './sections.ts';
 import type { SourcePath } from '../../formats/source.ts';
 import { formatDuration, NEVER_US } from '../../formats/units.ts';
+import { POISSON_GAPS } from './data/member-demand.ts';
 import { resolveExtensionUse, resolveRetry } from './base/extension-use.ts';
 import {
   checkDeadline,
@@ -58,7 +59,7 @@ export function resolveUsers({ place, value }: Item<Users>, town: WorkloadContex
   const shape = demand?.value ?? null;
   if (demand === undefined || shape === null) return [];
   const { gaps, contextTokens, generatedTokens, bytesPerToken } = shape;
-  const gapQuantiles = scaleToMean(gaps);
+  const gapQuantiles = gaps === undefined ? POISSON_GAPS : scaleToMean(gaps);
   if (gapQuantiles === null) {
     problems.add(demand.place.at('gaps'), 'all gaps between requests are 0%', 'at least one gap above 0%');
     return [];
@@ -81,6 +82,7 @@ export function resolveUsers({ place, value }: Item<Users>, town: WorkloadContex
     ...group,
     ...(value.think === undefined ? {} : { thinkUs: value.think }),
     gapQuantiles,
+    ...(gaps === undefined ? { isPoisson: true } : {}),
     contextTokens,
     generatedTokens,
     bytesPerToken: bytesPerToken ?? BYTES_PER_TOKEN,

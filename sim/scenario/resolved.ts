@@ -347,6 +347,8 @@ export interface ResolvedWorkload {
   /** Mean time between requests for the whole group. `gapQuantiles` gives the distribution. A rate of 0 gives `NEVER_US`, which is 2^53 − 1. */
   readonly meanGapUs: number;
   readonly gapQuantiles: QuantileTable;
+  /** True if the demand gives no gaps. They are then exponential, and `gapQuantiles` only summarises them. */
+  readonly isPoisson?: boolean;
   readonly contextTokens: QuantileTable;
   readonly generatedTokens: QuantileTable;
   readonly bytesPerToken: number;

@@ -129,11 +129,21 @@ export const modelSchema = mapField('A model of the registry.', {
 const quantiles = <T extends z.ZodType<number, unknown>>(about: string, item: T) =>
   quantilesField(about, item, 'a list of values at evenly spaced quantiles, from 0 to 1,');
 const tokens = countField('Tokens.', 0, 10_000_000);
+const lengths = (about: string) =>
+  z
+    .union([tokens, quantiles('Evenly spaced quantiles.', tokens)], {
+      error: 'a whole number from 0 to 10000000, or a list of such numbers at evenly spaced quantiles',
+    })
+    .transform((value) => (typeof value === 'number' ? [value, value] : value))
+    .meta({ description: about });
 export const demandSchema = mapField('The distributions of request gaps and request lengths.', {
   about: text('The source of the data.').optional(),
-  gaps: quantiles('Time between two requests, e.g. a share of the mean.', shareField('Share of the mean.')),
-  contextTokens: quantiles('Tokens of the prompt.', tokens),
-  generatedTokens: quantiles('Tokens of the answer.', tokens),
+  gaps: quantiles(
+    'Time between two requests, as shares of the mean. Default: exponential gaps (Poisson arrivals).',
+    shareField('Share of the mean.'),
+  ).optional(),
+  contextTokens: lengths('Tokens of the prompt: one number, or a list of quantiles.'),
+  generatedTokens: lengths('Tokens of the answer: one number, or a list of quantiles.'),
   bytesPerToken: countField('Bytes of text per token. Default 4.', 1, 1_000).optional(),
 });
 

@@ -1,6 +1,7 @@
 import { max } from 'd3-array';
 import { labelOf, type Metric } from './metric.ts';
 import { columnOf, hasNumber, listMetrics, type VariantResults } from './results.ts';
+import { sizeFleet, type Sizing } from './sizing.ts';
 import {
   adjustByHolm,
   ALPHA,
@@ -29,6 +30,8 @@ export interface AnalysisOptions {
   /** Words that select metrics by name. Only the differences in those metrics are tested. The default is all metrics. */
   readonly metrics?: readonly string[] | undefined;
   readonly intervals?: IntervalMethod | undefined;
+  /** The percentage of requests for which a fleet must meet the objective, if the study varies its size. Defaults to 99. */
+  readonly goal?: number | undefined;
 }
 
 interface MetricEstimate extends Estimate {
@@ -64,6 +67,7 @@ export interface Analysis {
   readonly warnings: readonly string[];
   readonly caveats: readonly string[];
   readonly traces: TraceUse | undefined;
+  readonly sizing: Sizing | undefined;
 }
 
 export function matchesWord(metric: Metric, word: string): boolean {
@@ -75,7 +79,7 @@ export function matchesWord(metric: Metric, word: string): boolean {
 export function analyse(
   labels: readonly AnalysedVariant[],
   results: readonly VariantResults[],
-  { metrics: words = [], intervals }: AnalysisOptions = {},
+  { metrics: words = [], intervals, goal }: AnalysisOptions = {},
 ): Analysis {
   const metrics = withTotals(listDistinctMetrics(results, words), labels, results);
   const traces = findTraceUse(labels);
@@ -114,7 +118,9 @@ export function analyse(
     ),
   ];
   const caveats = listCaveats(labels, results, metrics);
-  return { metrics, selected, variants, familySize: family.length, warnings, caveats, traces };
+  const measures = variants.map((one) => one.measures);
+  const sizing = sizeFleet(labels, measures, { metrics, selected }, goal);
+  return { metrics, selected, variants, familySize: family.length, warnings, caveats, traces, sizing };
 }
 
 const FEW_SEEDS = 5;

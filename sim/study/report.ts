@@ -7,6 +7,7 @@ import type { Metric } from './metric.ts';
 import type { RunResult } from './stored-run.ts';
 import type { Precision } from './precision.ts';
 import { nameAnalysedColumns } from './result-tables.ts';
+import type { Sizing } from './sizing.ts';
 import { ALPHA } from './statistics.ts';
 import type { Study } from './study.ts';
 import { groupByDemand } from './totals.ts';
@@ -64,6 +65,8 @@ export interface StudyReport {
   readonly traces?: 'fixed' | 'resampled';
   /** Says where the incomes behind the metrics of the poorest and richest come from. Present for aggregate runs with people. */
   readonly incomes?: string;
+  /** The smallest fleet that meets the objective. Present if the study has one, and varies a number of compute nodes. */
+  readonly sizing?: Sizing;
   readonly variants: readonly VariantReport[];
 }
 
@@ -103,7 +106,10 @@ export function reportResults(
   variants: readonly (RunLabel & Pick<VariantReport, 'checks' | 'fast' | 'demandGroup'>)[],
   results: StudyOutcome['results'],
   analysis: Analysis,
-): Pick<StudyReport, 'metrics' | 'comparisons' | 'warnings' | 'caveats' | 'traces' | 'incomes' | 'variants'> {
+): Pick<
+  StudyReport,
+  'metrics' | 'comparisons' | 'warnings' | 'caveats' | 'traces' | 'incomes' | 'sizing' | 'variants'
+> {
   const columns = nameAnalysedColumns(results, analysis.metrics);
   const tested = analysis.selected.length > 0 ? analysis.selected : analysis.metrics;
   const incomes = describeIncomeSources(results);
@@ -119,6 +125,7 @@ export function reportResults(
     caveats: analysis.caveats,
     ...(analysis.traces && { traces: analysis.traces }),
     ...(incomes && { incomes }),
+    ...(analysis.sizing && { sizing: analysis.sizing }),
     variants: variants.map(({ name, settings, designRow, checks, fast, demandGroup }, i) => {
       const { base, measures, differences } = analysis.variants[i];
       const changedDecisions = countChangedDecisions(results[base], results[i]);

@@ -57,6 +57,12 @@ export interface Factor {
 export interface Headline {
   readonly metric: number;
   readonly text: string;
+  /** The smallest fleet for each combination of the other varied settings. */
+  readonly answers?: readonly string[];
+  /** The sentences that follow the answers. */
+  readonly remarks?: readonly string[];
+  /** The indexes of further metrics that the headline cites, such as those of single clusters. */
+  readonly cited?: readonly number[];
 }
 
 export interface StudyData extends Omit<StudyReport, 'variants'> {

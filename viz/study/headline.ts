@@ -3,6 +3,7 @@ import { greatest, least } from 'd3-array';
 import { isAdoption, isDecision, isWelfare } from '../../sim/study/decision-metrics.ts';
 import { companionOf, labelOf, type Metric } from '../../sim/study/metric.ts';
 import type { StudyReport, VariantReport } from '../../sim/study/report.ts';
+import { isObjectiveShare } from '../../sim/study/sizing.ts';
 import { ALPHA, type Estimate } from '../../sim/study/statistics.ts';
 import { findVariantShift, meanPerRun } from '../../sim/study/totals.ts';
 import { findBaselines } from '../../sim/study/variant.ts';
@@ -10,7 +11,8 @@ import { formatNumber, formatSigned } from '../figures/chart.ts';
 import { isByIncome } from '../figures/incomes.ts';
 import { capitalize } from '../figures/names.ts';
 import { describeShift, leadWithShift } from '../figures/shifts.ts';
-import { NOTABLE_CHANGE, type Headline } from '../figures/study-data.ts';
+import { NOTABLE_CHANGE, type Factor, type Headline } from '../figures/study-data.ts';
+import { findHiddenClusters, listClusterMetrics, type ClusterChange } from './cluster-effects.ts';
 import {
   chooseDecision,
   describeChangedDecisions,
@@ -26,12 +28,32 @@ import {
   describeWinners,
   findLosingTariff,
 } from './decision-results.ts';
+import { describeSizing } from './fleet-answer.ts';
 
 /** The metrics of aggregate mode that count exits and insolvencies, in total or for one cluster. */
 const DEPARTURES = /^clusters (that left|insolvent)$|: (left|insolvent), %$/;
 const MAX_OTHER_DEPARTURES = 3;
 
-export function findHeadline(study: StudyReport, nameOf: NameOf): Headline {
+/** `factors` label the settings beside each answer of a study that varies the size of a fleet. */
+export function findHeadline(study: StudyReport, nameOf: NameOf, factors: readonly Factor[]): Headline {
+  const { metrics, comparisons, sizing } = study;
+  const effect = findMainEffect(study, nameOf);
+  if (sizing === undefined) return effect;
+  const { text, answers, remarks } = describeSizing({ ...study, sizing }, factors);
+  const isAskedFor = metrics.some((one) => isObjectiveShare(one) && comparisons.metrics.includes(one.name));
+  const cited = effect.cited ?? [];
+  // That more nodes serve more requests is no news, unless a cluster loses by it or the user selected other metrics.
+  const isNews = !isAskedFor || cited.length > 0;
+  return {
+    metric: isAskedFor ? metrics.findIndex(({ name }) => name === sizing.metric) : effect.metric,
+    text,
+    answers,
+    remarks: isNews ? [...remarks, effect.text] : remarks,
+    cited,
+  };
+}
+
+function findMainEffect(study: StudyReport, nameOf: NameOf): Headline {
   const { metrics, comparisons, precision, variants } = study;
   const isNarrowed = comparisons.metrics.length < metrics.length;
   const target = metrics.find(({ name }) => name === precision?.metric);
@@ -55,6 +77,11 @@ export function findHeadline(study: StudyReport, nameOf: NameOf): Headline {
     ...departures.filter((one) => one !== change && one.variant === change?.variant),
     ...(change === undefined ? [] : findRelated(changes, change)),
   ];
+  const clusters =
+    change === undefined || departures.length > 0
+      ? []
+      : findHiddenClusters(listChanges(study, listClusterMetrics(study, change.metric)), change);
+  const tradeOffs = change === undefined ? [] : findTradeOff(study, change);
   const varies = ({ name }: Metric): boolean => variants[0].measures[name]?.isAlike === false;
   const metric =
     change?.metric ??
@@ -68,7 +95,13 @@ export function findHeadline(study: StudyReport, nameOf: NameOf): Headline {
     preface +
     (change === undefined
       ? describeMeans(study, metric, nameOf)
-      : describeChange(study, change, [...others, ...findLeavers(study, change)], nameOf));
+      : describeChange(
+          study,
+          change,
+          [...others, ...tradeOffs, ...findLeavers(study, change)],
+          clusters,
+          nameOf,
+        ));
   // Winners can differ under every seed while no mean does, for example in a lottery.
   const decisions =
     describeChangedDecisions(study, 'winners', nameOf) ||
@@ -92,6 +125,7 @@ export function findHeadline(study: StudyReport, nameOf: NameOf): Headline {
   return {
     metric: metrics.findIndex((one) => one === metric),
     text: (study.traces === 'fixed' ? 'On this one trace: ' : '') + sentences.join(' '),
+    cited: [...tradeOffs, ...clusters].map((one) => metrics.findIndex((other) => other === one.metric)),
   };
 }
 
@@ -202,6 +236,32 @@ function findLeavers(study: StudyReport, main: Change): Change[] {
     : [largest];
 }
 
+/** Returns the change in the share of answered requests, if it opposes a change in the share within the objective. */
+function findTradeOff(study: StudyReport, main: Change): Change[] {
+  if (!isObjectiveShare(main.metric)) return [];
+  const shares = study.metrics.filter(({ name }) => name === 'demand met, %' || name === 'answered, %');
+  return listChanges(study, shares.slice(0, 1)).filter(
+    ({ variant, size, difference }) =>
+      variant === main.variant &&
+      size >= NOTABLE_CHANGE &&
+      difference.mean * main.difference.mean < 0 &&
+      (difference.isAlike || (difference.p ?? 1) < ALPHA),
+  );
+}
+
+function describeCluster({ variants }: StudyReport, main: Change, change: ClusterChange): string {
+  const { metric, cluster, isOpposite, base, variant, difference } = change;
+  const pair = [variants[base], variants[variant]];
+  const [from, to] = pair.map(({ measures }) => withUnit(measures[metric.name]!.mean, metric));
+  const subject = metric.name === `${cluster}: ${main.metric.name}` ? 'it' : subjectOf(metric);
+  const shift = findVariantShift(metric, pair);
+  return [
+    isOpposite ? ` Cluster ${cluster} moves against the total: ` : ` Cluster ${cluster} moves most: `,
+    `${subject} ${difference.mean > 0 ? 'rises' : 'falls'} from ${from} to ${to}`,
+    shift === undefined ? '.' : `, but ${describeShift(shift)}.`,
+  ].join('');
+}
+
 /** Continues a sentence about a metric in the given variants with the share that it covers, unless that is everyone. */
 function describeCoverage(
   { metrics, variants }: StudyReport,
@@ -250,6 +310,7 @@ function describeChange(
   study: StudyReport,
   change: Change,
   others: readonly Change[],
+  clusters: readonly ClusterChange[],
   nameOf: NameOf,
 ): string {
   const { variants, traces } = study;
@@ -281,6 +342,7 @@ function describeChange(
     traces === 'fixed' ? ' Other requests may give another result.' : describeDoubt(change),
     describeOnset(study, change, nameOf),
     describeCounterpart(study, change),
+    ...clusters.map((one) => describeCluster(study, change, one)),
     ...also,
     isWarned ? ' These runs have warnings.' : '',
   ].join('');

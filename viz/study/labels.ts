@@ -47,6 +47,10 @@ export function labelVariant(variant: RunLabel, factors: readonly Factor[], rena
   const { name, settings, designRow } = variant;
   const isNamedBySettings = Object.keys(settings).some((path) => name.startsWith(`${path}=`));
   if (designRow !== undefined || !isNamedBySettings || factors.length === 0) return renames.get(name) ?? name;
+  return labelSettings(variant, factors);
+}
+
+export function labelSettings(variant: RunLabel, factors: readonly Factor[]): string {
   const parts = factors.map(({ path, label, levels }) => {
     const value = valueOf(variant, path);
     // No-break spaces keep a setting on one line.

@@ -7,6 +7,7 @@ import { analyse, type AnalysisOptions } from '../../sim/study/analysis.ts';
 import { runOnThreads } from '../../sim/study/pool.ts';
 import { DEFAULT_MAX_SEEDS } from '../../sim/study/precision.ts';
 import { reportStudy, type StudyReport } from '../../sim/study/report.ts';
+import { checkGoal } from '../../sim/study/sizing.ts';
 import { Study, type Progress } from '../../sim/study/study.ts';
 import { writeStudyFolder } from '../../sim/study/study-folder.ts';
 import { checkFolder } from '../../sim/study/table-writer.ts';
@@ -56,6 +57,7 @@ export async function runStudy(options: StudyOptions): Promise<StudyReport> {
     onProgress = () => undefined,
     metrics,
     intervals,
+    goal,
     checks = 'all',
     fast = false,
     ...load
@@ -70,6 +72,10 @@ export async function runStudy(options: StudyOptions): Promise<StudyReport> {
     [Array.isArray(sources) && sources.length > 0, 'variants: expected a list, e.g. [{ file: "a.yaml" }]'],
     [isWhole(seeds.from, 0) && isWhole(seeds.to, seeds.from), 'seeds: expected e.g. { from: 1, to: 20 }'],
     [!fast || options.checks === undefined, 'fast mode selects its own checks; omit checks'],
+    [
+      goal === undefined || (goal > 1 && goal <= 100),
+      'goal: expected a percentage above 1 and up to 100, e.g. 99.9',
+    ],
     [isWhole(jobs, 1), 'jobs: expected a whole number above 0'],
     [['auto', 'bounded', 't'].includes(intervals ?? 'auto'), 'intervals: expected auto, bounded or t'],
     [
@@ -79,6 +85,7 @@ export async function runStudy(options: StudyOptions): Promise<StudyReport> {
   ] as const)
     if (!isValid) throw new StudyError(problem);
   const variants = sources.map((source) => loadVariant(source, checks, fast, load));
+  checkGoal(variants, goal);
   if (out !== undefined) checkFolder(out);
   // Programs that keep no files should not have to load the code that draws the report.
   const reportFile = out === undefined ? null : await import('./report-file.ts');
@@ -87,7 +94,7 @@ export async function runStudy(options: StudyOptions): Promise<StudyReport> {
   try {
     const study = new Study(folder, variants, seeds, target);
     await study.run(runOnThreads(jobs), onProgress, () => signal?.aborted === true);
-    const analysis = analyse(variants, study.results, { metrics, intervals });
+    const analysis = analyse(variants, study.results, { metrics, intervals, goal });
     if (out !== undefined) writeStudyFolder(study, analysis);
     await reportFile?.writeReport(folder);
     return reportStudy(study, analysis);

@@ -136,7 +136,7 @@ export async function describeResults(
   return {
     ...report,
     kind: 'study',
-    headline: findHeadline(study, nameOf),
+    headline: findHeadline(study, nameOf, factors),
     warnings: [...describeWarnings(all, nameOf), ...(study.warnings ?? [])],
     isPersonal: scenarios.some(hasMemberRows),
     checks: all[0].checks,

@@ -1,8 +1,10 @@
 import type { Peer } from '../../../core/kernel/peers.ts';
 import { OK } from '../../../core/schema/outcomes.ts';
 import { NEVER_US } from '../../../formats/units.ts';
+import { log } from '../../base/arithmetic.ts';
 import { isTraced } from '../../base/trace-rows.ts';
 import { drawKeyed, valueAtQuantile } from '../../engine/seeds.ts';
+import type { ResolvedWorkload } from '../../scenario/resolved.ts';
 import type { World } from '../../world/world.ts';
 import { GAP, type Group } from './request-sampling.ts';
 import type { UserRequest } from './user-request.ts';
@@ -16,6 +18,11 @@ interface Source {
   readonly person?: Peer;
   /** The number of the next request in its group. It depends only on the person and their turn, so variants stay paired. */
   n: number;
+}
+
+/** Turns a random 32-bit word into a gap, in ppm of the mean. A table would cut off the tail of exponential gaps. */
+function sampleGapPpm({ isPoisson, gapQuantiles }: ResolvedWorkload, word: number): number {
+  return isPoisson ? -1_000_000 * log(1 - word / 4294967296) : valueAtQuantile(gapQuantiles, word);
 }
 
 /** Decides when users send requests. A slot is the index of a source, and the slot after the last ends the warm-up. */
@@ -70,7 +77,7 @@ export class Arrivals {
     const { workload, root, demand, rows, users } = group;
     const meanUs = workload.thinkUs ?? workload.meanGapUs;
     if (meanUs === NEVER_US) return;
-    const gapPpm = valueAtQuantile(workload.gapQuantiles, drawKeyed(root, n, GAP));
+    const gapPpm = sampleGapPpm(workload, drawKeyed(root, n, GAP));
     group.row = rows.read();
     const atUs = isTraced(workload)
       ? (group.row?.atUs ?? Infinity)

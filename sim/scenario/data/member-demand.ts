@@ -4,7 +4,7 @@ import type { ResolvedMembers } from '../aggregate/resolved-members.ts';
 import type { ResolvedWorkload } from '../resolved.ts';
 
 /** The quantiles of nearly exponential gaps, in ppm of their mean. */
-const POISSON_GAPS = [0, 280_000, 680_000, 1_360_000, 3_360_000];
+export const POISSON_GAPS = [0, 280_000, 680_000, 1_360_000, 3_360_000];
 
 type Demand = Pick<
   ResolvedWorkload,

@@ -73,7 +73,7 @@ function printed(variants: Variant[], parts: StoredRun[][], show: string[] = [])
 }
 
 describe('the report of a study', () => {
-  it('prints the requested metrics in 80 columns, stacked if they do not fit side by side', () => {
+  it('prints the requested metrics in 80 columns, as a grid each', () => {
     const lines = linesOf('served');
     expect(lines.filter((line) => line.length > 80)).to.deep.equal([]);
     const text = lines.join('\n');
@@ -81,14 +81,49 @@ describe('the report of a study', () => {
       .to.match(/city: poorest served, %[^]*city: richest served, %/)
       .and.not.include('answered');
     // The second tariff is compared with the first at the same levy.
-    expect(text).to.match(/4 − 2 +−2/);
+    expect(text).to.match(/\nb − a +−2 .* −2 /);
   });
 
   it('abbreviates long values with letters, and defines each letter once', () => {
     const text = linesOf().join('\n');
     expect(text).to.include('answered').and.not.include('served');
-    expect(text).to.match(/\n1 +a +0%\n2 +a +5%\n3 +b +0%\n4 +b +5%\n/);
+    expect(text).to.contain('with economy=a, levy=0%');
+    expect(text).to.match(/by economy \(rows\) and levy \(columns\)\n +0% +5%\na +90 .* 91 .*\nb +92 .* 93 /);
     for (const tariff of TARIFFS) expect(text.split(tariff)).to.have.length(2);
+  });
+
+  const sweepOf = (all: Record<string, string>[]): string[] =>
+    printed(
+      all.map((settings) => ({ name: Object.values(settings).join(), settings, scenario })),
+      all.map((_, i) =>
+        [1, 2].map((seed) => ({
+          run: 'r',
+          seed,
+          digest: '',
+          verdict: 'pass',
+          reason: '',
+          measurements: measured({ messages: 1_000 * (i + 1) + seed }),
+          tables: [],
+        })),
+      ),
+    );
+
+  it('continues a wide grid below, and keeps every cell', () => {
+    const levies = ['1%', '2%', '3%', '4%', '5%', '6%', '7%', '8%', '9%'];
+    const lines = sweepOf(['x', 'y'].flatMap((rule) => levies.map((levy) => ({ rule, levy }))));
+    expect(lines.filter((line) => line.length > 80)).to.deep.equal([]);
+    const thousands = (row: RegExp) =>
+      lines.filter((line) => row.test(line)).flatMap((line) => line.match(/\d+(?=,002)/g)!.map(Number));
+    expect(thousands(/^x {2}/)).to.deep.equal([1, 2, 3, 4, 5, 6, 7, 8, 9]);
+    expect(thousands(/^y {2}/)).to.deep.equal([10, 11, 12, 13, 14, 15, 16, 17, 18]);
+  });
+
+  it('numbers the variants of three varied settings', () => {
+    const all = variants.flatMap(({ settings }) => ['x', 'y'].map((rule) => ({ ...settings, rule })));
+    const text = sweepOf(all).join('\n');
+    expect(text)
+      .to.match(/\n1 +a +0% +x\n2 +a +0% +y\n[^]*\n8 +b +5% +y\n/)
+      .and.match(/\n5 − 1 +\+4,000/);
   });
 
   it('lists the available metrics if none matches', () => {

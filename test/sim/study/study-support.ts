@@ -68,7 +68,7 @@ export function compare(
   const progress = { done: 2 * length, total: 2 * length, precision: null };
   const study = { build: '', variants, results, seeds: { from: 1, to: length }, progress };
   const report = reportStudy(study, analyse(variants, results, { metrics }));
-  return { ...report, headline: findHeadline(report, (i) => 'ABC'[i]).text };
+  return { ...report, headline: findHeadline(report, (i) => 'ABC'[i], []).text };
 }
 
 /** A small town whose revenue depends on the seed. It closes if that stays too far below its monthly costs. */

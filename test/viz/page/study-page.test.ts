@@ -11,7 +11,7 @@ import { TOWN } from '../../sim/support/scenario-text.ts';
 import { expectAccessible } from '../support/accessibility.ts';
 import { startBrowser, type TestBrowser } from '../support/browser.ts';
 import { download } from '../support/downloads.ts';
-import { CO_OP, MAIN, MARKUP, parseCsv, readCsv, watershed } from '../support/study-folders.ts';
+import { CO_OP, FLEET, MAIN, MARKUP, parseCsv, readCsv, watershed } from '../support/study-folders.ts';
 
 const at = (name: string): string => `[data-test="${name}"]`;
 const dots = (chart: string): string => `${at(`chart-${chart}`)} svg [role="button"]`;
@@ -102,6 +102,23 @@ describe('the page of a study @browser', function () {
   after(async () => {
     await browser?.close();
     rmSync(folder, { recursive: true });
+  });
+
+  it('opens with the smallest fleet for each value of the other setting', async () => {
+    writeFileSync(join(folder, 'fleet.yaml'), FLEET);
+    const sets = ['count=1,4', 'speed=40%,100%'].flatMap((one) => [
+      '--set',
+      `clusters.town.nodes.gpu.${one}`,
+    ]);
+    study('fleet', 'fleet.yaml', ...sets, '--seeds', '1..2', '--fast', '--goal', '90%');
+    await open(pathToFileURL(join(folder, 'fleet', 'report.html')).href);
+    const leads = await page.locator('header .lead strong').allTextContents();
+    expect(leads.map((text) => text.replaceAll('\u00a0', ''))).to.deep.equal([
+      'The smallest fleet that meets the objective for 90 % of requests is 4 × gpu, but in 1 of 2 cases no tried fleet does.',
+      'speed=40%: none.',
+      'speed=100%: 4 × gpu.',
+    ]);
+    await expectAccessible(page);
   });
 
   it('fits its tables on a desktop screen, and its first result on a phone', async () => {

@@ -27,6 +27,23 @@ governance: { proposals: [{ name: raise, at: 3mo, every: 6mo, prices: 105%, appe
 faults: [{ at: 4.3mo, for: 10d, crash: [france/gpu-1] }]
 `;
 
+/** Each node answers two requests per second, and the users send three. */
+export const FLEET = `
+scenario: fleet
+duration: 60s
+include: [regions.yaml]
+objective: { latency: 2s }
+models: { chat: { memory: 16GB, reads: 1000000, writes: 100 } }
+demands: { short: { contextTokens: 10, generatedTokens: 100 } }
+clusters:
+  town:
+    region: eu/fr
+    nodes:
+      door: { types: [gateway, index] }
+      gpu: { types: [compute], gpuMemory: 24GB, models: [chat], slots: 2, count: 1 }
+users: [{ in: town, people: 20, rate: 3/s, deadline: 10s, demand: short, asks: [{ model: chat }] }]
+`;
+
 export function watershed(cwd: string, ...words: string[]): { status: number | null; output: string } {
   const { status, stdout, stderr } = spawnSync(process.execPath, [MAIN, ...words], { cwd, encoding: 'utf8' });
   return { status, output: `${stdout}${stderr}`.replace(/\s+/g, ' ') };

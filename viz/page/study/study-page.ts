@@ -5,13 +5,19 @@ import { counted, formatNumber } from '../../figures/chart.ts';
 import { MAX_LINES, QUANTITIES } from '../../figures/months.ts';
 import type { Viewer } from '../../figures/rerun-state.ts';
 import { metricCharts, monthsChart } from '../../figures/study-charts.ts';
-import { captionOf, headlineQuantity, nameOf, type StudyData } from '../../figures/study-data.ts';
+import {
+  captionOf,
+  headlineQuantity,
+  nameOf,
+  type Headline,
+  type StudyData,
+} from '../../figures/study-data.ts';
 import type { Origin } from '../download/downloads.ts';
 import { buttonOf, element } from '../elements.ts';
 import { assumptionsOf } from './assumptions.ts';
 import { showCharts } from './chart-card.ts';
 import { personalDataNotice } from './opening.ts';
-import { follow, listOf, pickerOf, sectionOf, tableOf } from './parts.ts';
+import { follow, listOf, pickerOf, sectionOf, tableOf, type Content } from './parts.ts';
 import { RunPanel } from './run-panel.ts';
 import { metricTable, overviewTables } from './study-tables.ts';
 
@@ -66,7 +72,7 @@ function headerOf(study: StudyData, viewer: Viewer | null): HTMLElement {
     'header',
     '',
     element('h1', '', `Study: ${nameOf(study)}`),
-    leadOf(study.headline.text),
+    ...headlineOf(study.headline),
     ...abouts,
     element('p', 'muted', summary.join(' ')),
     ...(limits.length === 0 ? [] : [listOf(limits, 'notes')]),
@@ -75,10 +81,19 @@ function headerOf(study: StudyData, viewer: Viewer | null): HTMLElement {
   );
 }
 
+function headlineOf({ text, answers = [], remarks = [] }: Headline): HTMLElement[] {
+  const items = answers.map((answer) => element('span', '', ...emphasiseFirst(answer)));
+  return [
+    element('p', 'lead', ...emphasiseFirst(text)),
+    ...(items.length === 0 ? [] : [listOf(items, 'lead')]),
+    ...(remarks.length === 0 ? [] : [element('p', '', remarks.join(' '))]),
+  ];
+}
+
 /** Only the first sentence is bold, because the others qualify it. */
-function leadOf(text: string): HTMLElement {
+function emphasiseFirst(text: string): Content[] {
   const [first] = /^.*?\.(?= [A-Z“]|$)/s.exec(text) ?? [text];
-  return element('p', 'lead', element('strong', '', first), text.slice(first.length));
+  return [element('strong', '', first), text.slice(first.length)];
 }
 
 /** The list starts open only if it leaves room for the results. */

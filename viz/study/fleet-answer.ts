@@ -1,0 +1,176 @@
+/** States the smallest fleet that meets the objective, and the reasons to doubt that answer. */
+import { greatest, least } from 'd3-array';
+import type { StudyReport } from '../../sim/study/report.ts';
+import { isObjectiveShare, type Fleet, type Sizing, type SizingAnswer } from '../../sim/study/sizing.ts';
+import type { Estimate } from '../../sim/study/statistics.ts';
+import { formatNumber } from '../figures/chart.ts';
+import type { Factor, Headline } from '../figures/study-data.ts';
+import { labelSettings } from './labels.ts';
+
+const MAX_ANSWERS = 12;
+/** In percentage points. */
+const LEAST_GAIN = 0.1;
+
+type SizedStudy = StudyReport & { readonly sizing: Sizing };
+
+export function describeSizing(
+  study: SizedStudy,
+  factors: readonly Factor[],
+): Required<Pick<Headline, 'text' | 'answers' | 'remarks'>> {
+  const { sizing, variants, traces } = study;
+  const { answers, goal } = sizing;
+  const scope = scopeOf(sizing.metric);
+  const aim = `the objective for ${goal} % of ${scope === '' ? 'requests' : `the requests of ${scope}`}`;
+  const opening = (text: string): string => (traces === 'fixed' ? `On this one trace: ${text}` : text);
+  const remarks = listRemarks(study);
+  if (answers.length === 1) {
+    const [answer] = answers;
+    const lead =
+      answer.smallest === null
+        ? `No fleet that was tried meets ${aim}.`
+        : `The smallest fleet that meets ${aim} is ${nameFleet(study, answer.smallest)}.`;
+    return { text: opening([lead, ...explainAnswer(study, answer)].join(' ')), answers: [], remarks };
+  }
+  const others = factors.filter(({ path }) => path !== sizing.setting);
+  const lines = answers.slice(0, MAX_ANSWERS).map((answer) => {
+    const condition = labelSettings(variants[answer.fleets[0].variant], others);
+    const result = answer.smallest === null ? 'none' : nameFleet(study, answer.smallest);
+    return [`${condition}: ${result}.`, ...explainAnswer(study, answer)].join(' ');
+  });
+  if (answers.length > MAX_ANSWERS)
+    remarks.unshift(`These are the first ${MAX_ANSWERS} of ${answers.length} answers. study.json has all.`);
+  return { text: opening(describeRange(study, aim)), answers: lines, remarks };
+}
+
+/** Summarises the answers for all values of the other settings. */
+function describeRange(study: SizedStudy, aim: string): string {
+  const { answers } = study.sizing;
+  const sizes = answers.flatMap(({ smallest }) => smallest ?? []);
+  if (sizes.length === 0) return `No fleet that was tried meets ${aim}.`;
+  const low = least(sizes)!;
+  const high = greatest(sizes)!;
+  const range = `${low === high ? '' : `${low} to `}${nameFleet(study, high)}`;
+  const unmet = answers.length - sizes.length;
+  const exception = unmet === 0 ? '' : `, but in ${unmet} of ${answers.length} cases no tried fleet does`;
+  return `The smallest fleet that meets ${aim} is ${range}${exception}.`;
+}
+
+/** Returns the group or cluster of a metric, or '' for a total. */
+function scopeOf(metric: string): string {
+  return metric.slice(0, Math.max(0, metric.lastIndexOf(': ')));
+}
+
+/** Returns e.g. `2 × server`, or `2 × france/server` if the study has figures for several clusters. */
+function nameFleet({ sizing, metrics }: SizedStudy, size: number): string {
+  const [, cluster, nodes] = /^clusters\.([^.]+)\.nodes\.([^.]+)(?:\.count)?$/.exec(sizing.setting) ?? [];
+  if (nodes === undefined) return `${size} (${sizing.setting})`;
+  const isOneOfSeveral = metrics.some(({ name, isDetail }) => isDetail && scopeOf(name) === cluster);
+  return `${size} × ${isOneOfSeveral ? `${cluster}/` : ''}${nodes}`;
+}
+
+function explainAnswer(study: SizedStudy, answer: SizingAnswer): string[] {
+  const { fleets, smallest } = answer;
+  const chosen = fleets.find(({ size }) => size === smallest);
+  const smaller = fleets.filter(({ size }) => size < (smallest ?? Infinity));
+  const best = greatest(smaller.toReversed(), (fleet) => estimateOf(study, fleet)?.mean);
+  const close = smaller.find(({ meetsGoal, isClear }) => meetsGoal === false && !isClear);
+  const unmeasured = smaller.filter(({ meetsGoal }) => meetsGoal === null).map(({ size }) => size);
+  const doubts = [
+    ...(close === undefined
+      ? []
+      : [`A fleet of ${close.size} may suffice: it ${describeShare(study, close)}.`]),
+    ...(unmeasured.length === 0 ? [] : [`There is no result for a fleet of ${unmeasured.join(' or ')}.`]),
+  ];
+  if (chosen !== undefined)
+    return [
+      describeChosen(study, answer, chosen),
+      ...doubts,
+      ...describeUntried(chosen, smaller.at(-1)),
+      ...describeLargerMiss(study, fleets, chosen),
+      ...describeWorstPart(study, chosen),
+    ];
+  if (best === undefined || best === close) return doubts;
+  return [
+    `The best, ${nameFleet(study, best.size)}, ${describeShare(study, best)}.`,
+    ...doubts,
+    ...describePlateau(study, fleets),
+  ];
+}
+
+/** More nodes cannot help if a single request is too slow. */
+function describePlateau(study: SizedStudy, fleets: readonly Fleet[]): string[] {
+  const [before = NaN, last = NaN] = fleets.slice(-2).map((fleet) => estimateOf(study, fleet)?.mean);
+  if (!(last - before < LEAST_GAIN)) return [];
+  return ['The share is not rising, so check that an idle node can meet the objective.'];
+}
+
+function describeChosen(study: SizedStudy, { smallestClear }: SizingAnswer, chosen: Fleet): string {
+  const share = `It ${describeShare(study, chosen)}`;
+  if (chosen.isClear) return `${share}.`;
+  const safer = smallestClear === null ? '' : ` A fleet of ${smallestClear} clearly meets it.`;
+  return `${share}, so it may still miss the goal.${safer}`;
+}
+
+function describeUntried({ size }: Fleet, below: Fleet | undefined): string[] {
+  if (below === undefined)
+    return size === 0 ? [] : [`No smaller fleet was tried${size > 1 ? ', so fewer may suffice' : ''}.`];
+  if (below.size === size - 1) return [];
+  return below.size === size - 2
+    ? [`A fleet of ${size - 1} was not tried.`]
+    : [`Fleets of ${below.size + 1} to ${size - 1} were not tried.`];
+}
+
+function describeLargerMiss(study: SizedStudy, fleets: readonly Fleet[], chosen: Fleet): string[] {
+  const miss = fleets.findLast(({ size, meetsGoal }) => size > chosen.size && meetsGoal === false);
+  if (miss === undefined) return [];
+  return [
+    `The larger fleet of ${miss.size} misses the goal: it ${describeShare(study, miss)}. Find out why before you rely on this answer.`,
+  ];
+}
+
+/** A total can reach the goal while a small group or cluster is far from it. */
+function describeWorstPart({ metrics, variants, sizing }: SizedStudy, { variant }: Fleet): string[] {
+  if (scopeOf(sizing.metric) !== '') return [];
+  const parts = metrics.filter((one) => isObjectiveShare(one) && scopeOf(one.name) !== '');
+  const meanOf = (name: string): number | undefined => variants[variant].measures[name]?.mean;
+  const worst = least(parts, ({ name }) => meanOf(name));
+  if (worst === undefined || meanOf(worst.name)! >= sizing.goal) return [];
+  const share = formatShare(meanOf(worst.name)!, sizing.goal);
+  return [`The requests of ${scopeOf(worst.name)} alone reach only ${share} %.`];
+}
+
+function estimateOf({ variants, sizing }: SizedStudy, { variant }: Fleet): Estimate | null {
+  return variants[variant].measures[sizing.metric];
+}
+
+function describeShare(study: SizedStudy, fleet: Fleet): string {
+  const { mean, interval, count } = estimateOf(study, fleet)!;
+  const format = (value: number): string => formatShare(value, study.sizing.goal);
+  if (interval !== null)
+    return `reaches ${format(mean)} % (95 % interval ${interval.map(format).join(' to ')})`;
+  return `reaches ${format(mean)} % ${count === 1 ? 'with a single seed' : `in all ${count} seeds`}`;
+}
+
+/** Adds digits if rounding would move a share to the other side of the goal. */
+function formatShare(value: number, goal: number): string {
+  const decimals = [2, 3, 4, 5, 6].find((one) => Number(value.toFixed(one)) >= goal === value >= goal);
+  return decimals === 2 ? formatNumber(value) : value.toFixed(decimals ?? 9);
+}
+
+function listRemarks(study: SizedStudy): string[] {
+  const deciding = study.sizing.answers.flatMap(({ fleets, smallest }) =>
+    fleets.filter(({ size }) => size <= (smallest ?? Infinity)),
+  );
+  const unclear = deciding.filter(({ isClear }) => !isClear);
+  const isBounded = unclear.some((fleet) => estimateOf(study, fleet)?.method === 'bounded');
+  const isWarned = deciding.some(({ variant }) => (study.variants[variant].warnings ?? []).length > 0);
+  const remedy =
+    study.traces === 'resampled'
+      ? 'To narrow the intervals, replay a longer part of the trace.'
+      : `To narrow the intervals, add seeds${isBounded ? ', or use --intervals t if no run can collapse' : ''}.`;
+  return [
+    `The goal (--goal) applies to the mean of “${study.sizing.metric.replace(/, %$/, '')}”.`,
+    ...(unclear.length === 0 ? [] : [remedy]),
+    ...(isWarned ? ['These runs have warnings.'] : []),
+  ];
+}
