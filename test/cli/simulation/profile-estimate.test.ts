@@ -93,7 +93,22 @@ describe('watershed profile --gpu', function () {
     expect(own.profiles['llm-card-tp1'].estimate).to.include('untested for the GPU card.yaml');
   });
 
+  it('reads the quantisation from hf_quant_config.json, and applies the memory share', async () => {
+    const quantisation = JSON.stringify({ quantization: { quant_algo: 'FP8' } });
+    hub.repositories.set('Org/Small', {
+      files: { 'config.json': CONFIG, 'hf_quant_config.json': quantisation },
+    });
+    const usual = await watershed('profile hf:Org/Small --gpu h100 --name server');
+    const half = await watershed('profile hf:Org/Small --gpu h100 --name server --memory-share 45%');
+    const [usualTokens, halfTokens] = [usual, half].map(
+      ({ stdout }) => parse(stdout).profiles.server.kvCapacity,
+    );
+    expect(usual.text).to.include('fp8 weights');
+    expect(usualTokens - halfTokens).to.be.closeTo((0.45 * 79.2 * 2 ** 30) / 131_072, 1);
+  });
+
   for (const [line, code, cause] of [
+    ['My-LLM --gpu h100 --memory-share 95', 64, 'at most 1'],
     ['hf:org/gated --gpu h100', 1, 'is gated'],
     ['hf:org/missing --gpu h100', 1, 'was not found'],
     ['My-LLM', 64, 'needs --gpu'],
