@@ -3,15 +3,15 @@
 # `watershed profile config.json --gpu h100 --gpus 4 --name h100x4 --model meta/llama-3.1-70b`, and likewise for a100.
 models:
   meta/llama-3.1-70b:
-    memory: 141.2GB
-    reads: 14500
+    memory: 141.3GB
+    reads: 15634
     writes: 58
 
 templates:
   a100x4:
     types:
       - compute
-    gpuMemory: 343.6GB
+    gpuMemory: 340.2GB
     models:
       - meta/llama-3.1-70b
     profile: a100x4
@@ -20,7 +20,7 @@ templates:
   h100x4:
     types:
       - compute
-    gpuMemory: 343.6GB
+    gpuMemory: 340.2GB
     models:
       - meta/llama-3.1-70b
     profile: h100x4
@@ -31,60 +31,62 @@ profiles:
   a100x4:
     about: '4 × a100, bf16 weights, 16-bit KV cache'
     model: 'meta/llama-3.1-70b'
-    estimate: 'its error is unknown, because it is untested for the GPU a100'
+    estimate: 'on benchmarks of dense models (Llama 3.1 on H100 and H200), with prompts of 1,000 to 8,192 tokens, such estimates of latency had a median error of 9%, and 22% at the 90th percentile; this one may be worse, because it is untested for the GPU a100'
     gpus: 4
-    kvCapacity: 494790
+    kvCapacity: 464325
     contextLimit: 131072
     prefill: # by total prompt tokens
-      16: 25.9ms
-      32: 26.2ms
-      64: 26.8ms
-      128: 29.9ms
-      256: 55.1ms
-      512: 105ms
-      1024: 206ms
-      2048: 407ms
-      4096: 809ms
-      8192: 1.61s
+      16: 25.7ms
+      32: 26ms
+      64: 26.6ms
+      128: 28ms
+      256: 51.1ms
+      512: 97.4ms
+      1024: 190ms
+      2048: 375ms
+      4096: 745ms
+      8192: 1.48s
+    prefillPerMillionPairs: 3.09ms # more for attention, by position in the prompt
     decode: # per step, by requests in the batch
-      1: 25.6ms
-      2: 25.7ms
-      4: 25.8ms
-      8: 26.1ms
-      16: 26.6ms
-      32: 27.6ms
-      64: 29.7ms
-      128: 35.7ms
-      256: 66.6ms
-      512: 128ms
-    decodePer1000Tokens: 49us # more per step, by the context of the whole batch
+      1: 25.5ms
+      2: 25.5ms
+      4: 25.7ms
+      8: 25.9ms
+      16: 26.4ms
+      32: 27.5ms
+      64: 29.5ms
+      128: 33.8ms
+      256: 62.6ms
+      512: 120ms
+    decodePer1000Tokens: 48us # more per step, by the context of the whole batch
   h100x4:
     about: '4 × h100, bf16 weights, 16-bit KV cache'
     model: 'meta/llama-3.1-70b'
-    estimate: 'on benchmarks of Llama 3.1 on H100 and H200 GPUs, with prompts of 1,000 to 8,192 tokens, such estimates of latency had a median error of 10%, and 23% at the 90th percentile'
+    estimate: 'on benchmarks of dense models (Llama 3.1 on H100 and H200), with prompts of 1,000 to 8,192 tokens, such estimates of latency had a median error of 9%, and 22% at the 90th percentile'
     gpus: 4
-    kvCapacity: 494790
+    kvCapacity: 450296
     contextLimit: 131072
     prefill: # by total prompt tokens
-      16: 17.7ms
-      32: 17.9ms
-      64: 18.3ms
-      128: 19.1ms
-      256: 22.3ms
-      512: 39.8ms
-      1024: 74.8ms
-      2048: 145ms
-      4096: 285ms
-      8192: 565ms
+      16: 17.6ms
+      32: 17.8ms
+      64: 18.2ms
+      128: 19ms
+      256: 21.1ms
+      512: 37.3ms
+      1024: 69.8ms
+      2048: 135ms
+      4096: 265ms
+      8192: 524ms
+    prefillPerMillionPairs: 974us # more for attention, by position in the prompt
     decode: # per step, by requests in the batch
-      1: 17.5ms
-      2: 17.6ms
-      4: 17.7ms
-      8: 17.9ms
-      16: 18.4ms
-      32: 19.3ms
+      1: 17.4ms
+      2: 17.5ms
+      4: 17.6ms
+      8: 17.8ms
+      16: 18.3ms
+      32: 19.2ms
       64: 21.1ms
-      128: 24.8ms
-      256: 33.8ms
-      512: 62.8ms
-    decodePer1000Tokens: 0.03ms # more per step, by the context of the whole batch
+      128: 24.7ms
+      256: 32.6ms
+      512: 60.4ms
+    decodePer1000Tokens: 29us # more per step, by the context of the whole batch

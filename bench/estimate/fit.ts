@@ -3,21 +3,38 @@ import { sumOf } from '../../sim/base/arithmetic.ts';
 import type { Constants } from '../../sim/scenario/estimate/roofline.ts';
 import { predictRatios, type PublishedServer } from './published.ts';
 
-const START: Constants = { bandwidthShare: 0.8, computeShare: 0.6, layerUs: 20, requestUs: 20 };
-const KEYS = Object.keys(START) as (keyof Constants)[];
+const START: Constants = {
+  bandwidthShare: 0.8,
+  computeShare: 0.6,
+  layerUs: 20,
+  expertLayerUs: 20,
+  requestUs: 20,
+};
 const PROBE = 0.2;
 
-/** Latency is nearly linear in the time that each constant costs, so three linearisations suffice. */
+/** Models with experts set only their own constant, because their larger errors would distort the others. */
 export function fitConstants(servers: readonly PublishedServer[]): Constants {
+  const dense = servers.filter(({ server }) => server.shape.expertLayers === 0);
+  const withExperts = servers.filter((one) => !dense.includes(one));
+  const common = fitKeys(dense, ['bandwidthShare', 'computeShare', 'layerUs', 'requestUs'], START);
+  return fitKeys(withExperts, ['expertLayerUs'], common);
+}
+
+/** Latency is nearly linear in the time that each constant costs, so three linearisations suffice. */
+function fitKeys(
+  servers: readonly PublishedServer[],
+  keys: readonly (keyof Constants)[],
+  start: Constants,
+): Constants {
   const predict = (constants: Constants): number[] =>
-    servers.flatMap((one) => predictRatios(one, 1, constants));
-  let best = START;
+    servers.flatMap((one) => predictRatios(one, undefined, constants));
+  let best = start;
   for (let round = 0; round < 3; round++) {
     const ratios = predict(best);
-    const slopes = KEYS.map((key) =>
+    const slopes = keys.map((key) =>
       predict(lengthen(best, key, PROBE)).map((ratio, row) => (ratio - ratios[row]) / PROBE),
     );
-    best = solve(ratios, slopes).reduce((constants, change, i) => lengthen(constants, KEYS[i], change), best);
+    best = solve(ratios, slopes).reduce((constants, change, i) => lengthen(constants, keys[i], change), best);
   }
   return best;
 }
@@ -31,7 +48,7 @@ function lengthen(constants: Constants, key: keyof Constants, change: number): C
 function solve(start: readonly number[], slopes: readonly number[][]): number[] {
   const rows = start.map((ratio, row) => ({ ratio, slopes: slopes.map((column) => column[row]) }));
   const weightOf = (ratio: number): number => 1 / Math.max(0.02, Math.abs(Math.log(ratio)));
-  const changes = KEYS.map(() => 0);
+  const changes = slopes.map(() => 0);
   for (let sweep = 0; sweep < 1_000; sweep++)
     for (const i of changes.keys()) {
       const gradient = sumOf(

@@ -11,6 +11,7 @@ import {
   checksOption,
   fastOption,
   positiveNumber,
+  positiveNumbers,
   repeatable,
   wholeNumber,
   type CliCommand,
@@ -129,11 +130,11 @@ export function addSimulationCommands(program: CliCommand): void {
     .addOption(new Option('--kv-bits <n>', 'precision of the KV cache, by default 16').choices(['8', '16']))
     .option('--memory-share <share>', "vLLM's --gpu-memory-utilization (default: 0.9)")
     .option('--omit-model', 'do not define the model, because another file does')
-    .optionsGroup('Calibrating an estimate with one benchmark result:')
-    .option('--latency <time>', 'mean time of a whole answer, e.g. 5.2s')
-    .option('--concurrency <n>', 'requests that were open at once', positiveNumber)
-    .option('--prompt-tokens <n>', 'mean length of a prompt', positiveNumber)
-    .option('--output-tokens <n>', 'mean length of an answer', positiveNumber)
+    .optionsGroup('Calibrating an estimate with a benchmark result (repeat for a second one):')
+    .option('--latency <time>', 'mean time of a whole answer, e.g. 5.2s', repeatable)
+    .option('--concurrency <n>', 'requests that were open at once', positiveNumbers)
+    .option('--prompt-tokens <n>', 'mean length of a prompt', positiveNumbers)
+    .option('--output-tokens <n>', 'mean length of an answer', positiveNumbers)
     .optionsGroup('Fitting a table:')
     .option('--hardware <name>', 'use only the rows of this hardware')
     .option('--tensor-parallel <n>', 'use only the rows with this number of GPUs', positiveNumber)

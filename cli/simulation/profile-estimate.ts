@@ -1,9 +1,8 @@
 /** The part of `watershed profile` that estimates a profile from a model's config.json and a GPU's data sheet. */
 import { parse } from 'node:path';
 import { MODEL } from '../../formats/fields.ts';
-import { parseDuration } from '../../formats/units.ts';
 import { describeAccuracy } from '../../sim/scenario/estimate/accuracy.ts';
-import { calibrate, type Load, type Measurement } from '../../sim/scenario/estimate/calibration.ts';
+import { calibrate, type Calibration } from '../../sim/scenario/estimate/calibration.ts';
 import { describeServer, formatEstimate } from '../../sim/scenario/estimate/include-file.ts';
 import type { Server } from '../../sim/scenario/estimate/memory.ts';
 import { checkServer, describeMemory, describeTightFit } from '../../sim/scenario/estimate/memory-fit.ts';
@@ -13,15 +12,15 @@ import { estimateTimings } from '../../sim/scenario/estimate/roofline.ts';
 import { writeOutput } from '../terminal/files.ts';
 import { formatNumber, printError } from '../terminal/lines.ts';
 import { UsageError } from '../terminal/usage.ts';
+import { describeCalibration, readMeasurements, type MeasurementOptions } from './estimate-measurements.ts';
 import { readGpu, readModel } from './estimate-inputs.ts';
 
-export interface EstimateOptions extends Partial<Load> {
+export interface EstimateOptions extends MeasurementOptions {
   readonly gpu?: string;
   readonly gpus?: number;
   readonly precision?: Precision;
   readonly kvBits?: '8' | '16';
   readonly memoryShare?: string;
-  readonly latency?: string;
   readonly omitModel?: boolean;
   readonly model?: string | undefined;
   readonly name?: string;
@@ -35,7 +34,7 @@ export async function estimateProfile(
   options: EstimateOptions,
 ): Promise<number> {
   const { gpus = 1, kvBits = '16', out, omitModel } = options;
-  const measurement = readMeasurement(options);
+  const measurements = readMeasurements(options);
   if (options.model !== undefined && !isModelName(options.model))
     throw new UsageError(
       "--model must be the model's name in the scenario, in lower case, e.g. qwen/qwen3-32b",
@@ -47,30 +46,18 @@ export async function estimateProfile(
   const precision = options.precision ?? readPrecision(config, label);
   const server: Server = { shape, gpuName, gpu, gpus, precision, kvBits: Number(kvBits), memoryShare };
   checkServer(server);
-  const scale = measurement && calibrate(server, measurement);
+  const calibration = measurements && calibrate(server, measurements);
   const model = options.model ?? modelNameOf(label);
   const name = options.name ?? profileNameOf(model, server);
-  const text = formatEstimate(server, { name, model, scale, omitModel });
+  const text = formatEstimate(server, { name, model, calibration, omitModel });
   if (out === undefined) console.log(text.trimEnd());
   else writeOutput(out, Buffer.from(text), options.force);
-  printError(describeEstimate(model, server, scale).join('\n'));
+  printError(describeEstimate(model, server, calibration).join('\n'));
   if (out !== undefined)
     printError(
       `Wrote ${out}. Include it, add "${name}: 1" to a cluster's nodes, and ask for the model ${model}.`,
     );
   return 0;
-}
-
-function readMeasurement(options: EstimateOptions): Measurement | undefined {
-  const { latency, concurrency, promptTokens, outputTokens } = options;
-  if ((latency ?? concurrency ?? promptTokens ?? outputTokens) === undefined) return undefined;
-  if (latency === undefined || !concurrency || !promptTokens || !outputTokens)
-    throw new UsageError(
-      'a calibration needs all of --latency, --concurrency, --prompt-tokens and --output-tokens',
-    );
-  const latencyUs = parseDuration(latency);
-  if (!latencyUs) throw new UsageError('--latency must be a time with its unit, e.g. 5.2s or 5200ms');
-  return { latencyUs, concurrency, promptTokens, outputTokens };
 }
 
 function readMemoryShare(text: string | undefined): number | undefined {
@@ -97,19 +84,17 @@ function profileNameOf(model: string, { gpuName, gpus }: Server): string {
     .replace(/^(?![a-z])/, 'model-');
 }
 
-function describeEstimate(model: string, server: Server, scale: number | undefined): string[] {
+function describeEstimate(model: string, server: Server, calibration: Calibration | undefined): string[] {
   const tightFit = describeTightFit(server);
   const billions = Number((countWeights(server.shape) / 1e9).toPrecision(3));
-  const [[, stepUs]] = estimateTimings(server, scale).decode;
+  const [[, stepUs]] = estimateTimings(server, calibration).decode;
   return [
     `Model     ${model}, ${billions} billion parameters`,
     `Server    ${describeServer(server)}`,
     `Memory    ${describeMemory(server).join('\n          ')}`,
     `Speed     ${formatNumber(Number((1e6 / stepUs).toPrecision(2)))} tokens per second for a single request`,
-    ...(scale === undefined
-      ? []
-      : [`Measured  ${scale.toFixed(2)} times the estimated latency; all times are scaled to match`]),
-    `This is an estimate: ${describeAccuracy(server, scale !== undefined)}.`,
+    ...(calibration === undefined ? [] : describeCalibration(calibration)),
+    `This is an estimate: ${describeAccuracy(server, calibration)}.`,
     ...(tightFit === undefined ? [] : [`Warning: ${tightFit}.`]),
   ];
 }

@@ -211,6 +211,11 @@ export function positiveNumber(text: string): number {
   return Number(text);
 }
 
+/** Collects the values of a numeric option that may be repeated. */
+export function positiveNumbers(text: string, before: readonly number[] = []): number[] {
+  return [...before, positiveNumber(text)];
+}
+
 export function portNumber(text: string): number {
   const port = /^\d{1,5}$/.test(text) ? Number(text) : Infinity;
   if (port > 65_535) throw new InvalidArgumentError('Expected a port from 0 to 65535; 0 picks a free port.');

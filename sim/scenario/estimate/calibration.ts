@@ -1,10 +1,11 @@
-/** Simulates a serving benchmark, and scales an estimate to its measured result. */
+/** Simulates a serving benchmark, and scales an estimate to one or two measured results. */
 import { Batch, Sequence } from '../../devices/batch.ts';
+import { longestContextOf } from '../../devices/cache-rule.ts';
 import { requestDelayUs } from '../../devices/profile-times.ts';
 import type { Timings } from '../base/profile-schema.ts';
 import { kvCapacityOf, type Server } from './memory.ts';
 import { EstimateError } from './model-config.ts';
-import { estimateTimings } from './roofline.ts';
+import { estimateTimings, type Factors } from './roofline.ts';
 
 /** A closed loop: each of `concurrency` clients sends its next request as soon as it has an answer. */
 export interface Load {
@@ -18,10 +19,27 @@ export interface Measurement extends Load {
   readonly latencyUs: number;
 }
 
+export interface Calibration extends Factors {
+  /** `alike` means two measurements that could not separate the factors, so that they count as one. */
+  readonly basis: 'one' | 'alike' | 'two';
+}
+
+/** A measurement, compared with the estimate. */
+interface Comparison {
+  /** The measured latency divided by the estimated one. */
+  readonly ratio: number;
+  /** The share of the estimated latency that `Factors.load` multiplies. */
+  readonly loadShare: number;
+}
+
 const ROUNDS = 2;
 const MAX_CONCURRENCY = 1_024;
 /** A larger disagreement suggests a wrong unit, or a measurement of something else. */
 const MAX_SCALE = 5;
+/** Errors of the measurements are divided by the difference of their load shares, so it must not be small. */
+const MIN_SHARE_GAP = 0.2;
+/** The most by which the ratios of two similar measurements may differ. */
+const MAX_SPREAD = 1.5;
 
 /** Returns the mean latency. It omits each client's first request, because those all arrive at once. */
 export function simulateLatencyUs(timings: Timings, kvCapacity: number, load: Load): number {
@@ -52,21 +70,59 @@ export function simulateLatencyUs(timings: Timings, kvCapacity: number, load: Lo
   return totalUs / answers;
 }
 
-/** Returns the factor for all times with which the estimate reproduces the measurement. */
-export function calibrate(server: Server, measured: Measurement): number {
+/** Returns the factors with which the estimate reproduces one measurement, or a light and a heavy one. */
+export function calibrate(server: Server, measurements: readonly Measurement[]): Calibration {
+  const comparisons = measurements.map((measured) => compare(server, measured));
+  const [light, heavy] = comparisons.toSorted((left, right) => left.loadShare - right.loadShare);
+  if (comparisons.length === 1) return { basis: 'one', base: light.ratio, load: light.ratio };
+
+  const gap = heavy.loadShare - light.loadShare;
+  if (gap < MIN_SHARE_GAP) {
+    if (!isWithin(heavy.ratio / light.ratio, MAX_SPREAD)) throw contradiction(light, heavy);
+    const mean = Math.sqrt(light.ratio * heavy.ratio);
+    return { basis: 'alike', base: mean, load: mean };
+  }
+  // A closed loop's latency is nearly linear in the factors: ratio = base + loadShare × (load − base).
+  const slope = (heavy.ratio - light.ratio) / gap;
+  const base = light.ratio - slope * light.loadShare;
+  const load = base + slope;
+  if (!isWithin(base, MAX_SCALE) || !isWithin(load, MAX_SCALE)) throw contradiction(light, heavy);
+  return { basis: 'two', base, load };
+}
+
+function compare(server: Server, measured: Measurement): Comparison {
   if (measured.concurrency > MAX_CONCURRENCY)
     throw new EstimateError(`--concurrency must be at most ${MAX_CONCURRENCY}`);
+  const timings = estimateTimings(server);
   const kvCapacity = kvCapacityOf(server);
-  const limit = Math.min(kvCapacity, server.shape.contextLimit ?? Infinity);
+  const limit = Math.min(
+    longestContextOf(timings.cacheLayers, kvCapacity),
+    server.shape.contextLimit ?? Infinity,
+  );
   if (measured.promptTokens + measured.outputTokens > limit)
     throw new EstimateError(
       `this server holds at most ${limit} tokens per request; give --prompt-tokens and --output-tokens for one request`,
     );
-  const estimatedUs = simulateLatencyUs(estimateTimings(server), kvCapacity, measured);
-  const scale = measured.latencyUs / estimatedUs;
-  if (scale > MAX_SCALE || scale < 1 / MAX_SCALE)
+  const estimatedUs = simulateLatencyUs(timings, kvCapacity, measured);
+  const ratio = measured.latencyUs / estimatedUs;
+  if (!isWithin(ratio, MAX_SCALE))
     throw new EstimateError(
-      `--latency differs from the estimate of ${Number((estimatedUs / 1e6).toPrecision(3))} s by more than a factor of ${MAX_SCALE}; give the mean time of a whole answer, or measure the server with \`watershed profile URL\``,
+      `--latency of ${formatSeconds(measured.latencyUs)} differs from the estimate of ${formatSeconds(estimatedUs)} by more than a factor of ${MAX_SCALE}; give the mean time of a whole answer, or measure the server with \`watershed profile URL\``,
     );
-  return scale;
+  const doubledUs = simulateLatencyUs(estimateTimings(server, { base: 1, load: 2 }), kvCapacity, measured);
+  return { ratio, loadShare: doubledUs / estimatedUs - 1 };
+}
+
+function contradiction(light: Comparison, heavy: Comparison): EstimateError {
+  return new EstimateError(
+    `the measurements contradict each other: the lighter one took ${light.ratio.toFixed(2)} times its estimate and the heavier one ${heavy.ratio.toFixed(2)} times, which their loads cannot explain. Check that their values are in the same order, and that both are from one server without cached prompts, or give only the one nearer to your load`,
+  );
+}
+
+function isWithin(ratio: number, factor: number): boolean {
+  return ratio >= 1 / factor && ratio <= factor;
+}
+
+function formatSeconds(us: number): string {
+  return `${Number((us / 1e6).toPrecision(3))} s`;
 }

@@ -5,6 +5,7 @@ import { decodeUs } from '../../devices/profile-times.ts';
 import { MAX_POINT_US } from '../base/profile-schema.ts';
 import { formatProfile } from '../models/fit-profile.ts';
 import { describeAccuracy } from './accuracy.ts';
+import type { Calibration } from './calibration.ts';
 import { kvCapacityOf, weightBytesOf, type Server } from './memory.ts';
 import { describeTightFit } from './memory-fit.ts';
 import { EstimateError } from './model-config.ts';
@@ -14,8 +15,7 @@ interface IncludeOptions {
   /** The name of the template and of the profile. */
   readonly name: string;
   readonly model: string;
-  /** The factor from a calibration. */
-  readonly scale?: number | undefined;
+  readonly calibration?: Calibration | undefined;
   readonly omitModel?: boolean | undefined;
 }
 
@@ -26,9 +26,12 @@ export function describeServer({ gpus, gpuName, precision, kvBits, memoryShare }
   return `${gpus} × ${gpuName}, ${precision} weights, ${kvBits}-bit KV cache${share}`;
 }
 
-export function formatEstimate(server: Server, { name, model, scale, omitModel }: IncludeOptions): string {
+export function formatEstimate(
+  server: Server,
+  { name, model, calibration, omitModel }: IncludeOptions,
+): string {
   const { shape, gpu, gpus } = server;
-  const timings = estimateTimings(server, scale);
+  const timings = estimateTimings(server, calibration);
   const [promptTokens, promptUs] = timings.prefill.at(-1)!;
   if (promptUs > MAX_POINT_US)
     throw new EstimateError("one prompt would take over an hour; check the units of the GPU's figures");
@@ -51,9 +54,7 @@ export function formatEstimate(server: Server, { name, model, scale, omitModel }
     stringify({ templates: { [name]: template } }),
     formatProfile(name, describeServer(server), timings, {
       model,
-      estimate: [describeAccuracy(server, scale !== undefined), describeTightFit(server)]
-        .filter(Boolean)
-        .join('; '),
+      estimate: [describeAccuracy(server, calibration), describeTightFit(server)].filter(Boolean).join('; '),
       gpus,
       kvCapacity: kvCapacityOf(server),
       contextLimit: shape.contextLimit,

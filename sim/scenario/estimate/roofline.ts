@@ -3,17 +3,18 @@
  * whichever is slower (a roofline model), plus the engine's overheads and the exchanges between GPUs.
  */
 import type { Curve, Timings } from '../base/profile-schema.ts';
-import { kvBytesOf } from './kv-cache.ts';
-import type { Server } from './memory.ts';
-import { WEIGHT_BYTES } from './precision.ts';
+import { cacheLayersOf, kvBytesOf, pairFlopsOf } from './kv-cache.ts';
+import { storageOf, type Server } from './memory.ts';
 
 /** Fitted by `npm run bench -- estimate FOLDER --fit`. They are the same for every model, GPU and engine. */
 const CONSTANTS = {
   /** The shares of the data sheet's rates that an engine reaches. */
-  bandwidthShare: 0.82,
-  computeShare: 0.62,
+  bandwidthShare: 0.83,
+  computeShare: 0.68,
   /** The fixed time of one layer's kernels. */
-  layerUs: 50,
+  layerUs: 51,
+  /** What a layer with experts adds to that, for routing and for sorting the tokens. */
+  expertLayerUs: 19,
   /** Scheduling and sampling, per request and step. */
   requestUs: 45,
 };
@@ -26,35 +27,63 @@ const NORM_BYTES = 16;
 const PROMPT_SIZES = [16, 32, 64, 128, 256, 512, 1_024, 2_048, 4_096, 8_192];
 const BATCH_SIZES = [1, 2, 4, 8, 16, 32, 64, 128, 256, 512];
 
-/** @param scale multiplies all times */
-export function estimateTimings(server: Server, scale = 1, constants: Constants = CONSTANTS): Timings {
-  const { shape, gpu, gpus, precision } = server;
+/** The result of a calibration. `base` multiplies the time of a pass with one token, and `load` all further time. */
+export interface Factors {
+  readonly base: number;
+  readonly load: number;
+}
+
+export function estimateTimings(
+  server: Server,
+  factors: Factors = { base: 1, load: 1 },
+  constants: Constants = CONSTANTS,
+): Timings {
+  const { shape, gpu, gpus } = server;
   const { layers, denseWeights, expertWeights, activeShare } = shape;
   const bytesPerUs = (gpus * gpu.bandwidth * constants.bandwidthShare) / 1e6;
-  // Other quantised weights are expanded to 16 bits for the arithmetic.
-  const tflops = precision === 'fp8' ? (gpu.fp8Tflops ?? gpu.tflops) : gpu.tflops;
-  const flopsPerUs = gpus * tflops * 1e6 * constants.computeShare;
+  const computeUs = (flops: number, quantisedShare: number): number =>
+    (flops * (quantisedShare / quantisedTflopsOf(server) + (1 - quantisedShare) / gpu.tflops)) /
+    (gpus * 1e6 * constants.computeShare);
+  const dense = storageOf(server, 'denseWeights');
+  const experts = storageOf(server, 'expertWeights');
 
   const passUs = (tokens: number): number => {
-    const readUs = (WEIGHT_BYTES[precision] * denseWeights + 2 * shape.outputWeights) / bytesPerUs;
-    const computeUs = (2 * tokens * denseWeights) / flopsPerUs;
+    const denseUs = Math.max(
+      (dense.bytes + 2 * shape.outputWeights) / bytesPerUs,
+      computeUs(2 * tokens * denseWeights, dense.quantisedShare),
+    );
     // Experts get unequal numbers of tokens, so their reading and arithmetic are assumed not to overlap.
-    const expertBytes = WEIGHT_BYTES[precision] * expertWeights * shareOfExpertsRead(activeShare, tokens);
-    const expertsUs = expertBytes / bytesPerUs + (2 * tokens * activeShare * expertWeights) / flopsPerUs;
+    const expertsUs =
+      (experts.bytes * shareOfExpertsRead(activeShare, tokens)) / bytesPerUs +
+      computeUs(2 * tokens * activeShare * expertWeights, experts.quantisedShare) +
+      shape.expertLayers * constants.expertLayerUs;
     // A ring all-reduce sends the other GPUs' part of the 16-bit activations twice.
     const sentBytes = (4 * tokens * shape.width * (gpus - 1)) / gpus;
     const exchangeUs = gpus === 1 ? 0 : EXCHANGE_US + (1e6 * sentBytes) / gpu.link!;
     const normUs = (gpus * tokens * shape.width * NORM_BYTES) / bytesPerUs;
-    return Math.max(readUs, computeUs) + expertsUs + layers * (constants.layerUs + normUs + 2 * exchangeUs);
+    return denseUs + expertsUs + layers * (constants.layerUs + normUs + 2 * exchangeUs);
   };
-  const round = (us: number): number => Math.ceil(Number((scale * us).toPrecision(3)));
+  const baseUs = passUs(1);
+  const scale = (us: number): number => factors.base * baseUs + factors.load * (us - baseUs);
+  const round = (us: number): number => Math.ceil(Number(us.toPrecision(3)));
   const curveOf = (sizes: number[], usOf: (size: number) => number): Curve =>
-    sizes.map((size) => [size, round(usOf(size))]);
+    sizes.map((size) => [size, round(scale(usOf(size)))]);
+  const cacheLayers = cacheLayersOf(server);
   return {
     prefill: curveOf(PROMPT_SIZES, passUs),
     decode: curveOf(BATCH_SIZES, (batch) => passUs(batch) + batch * constants.requestUs),
-    decodePer1000Tokens: Math.round((scale * 1_000 * kvBytesOf(server)) / bytesPerUs),
+    decodePer1000Tokens: Math.round((factors.load * 1_000 * kvBytesOf(server)) / bytesPerUs),
+    // Attention has no weights, so it runs at the 16-bit rate.
+    prefillPerMillionPairs: round(factors.load * computeUs(1e6 * pairFlopsOf(server), 0)),
+    ...(cacheLayers !== undefined && { cacheLayers }),
   };
+}
+
+/** Weights in a format that the GPU cannot compute with are expanded to 16 bits. */
+function quantisedTflopsOf({ gpu, precision }: Server): number {
+  if (precision === 'fp8') return gpu.fp8Tflops ?? gpu.tflops;
+  if (precision === 'fp4') return gpu.fp4Tflops ?? gpu.tflops;
+  return gpu.tflops;
 }
 
 /** Assumes that each token chooses its experts independently and uniformly. */

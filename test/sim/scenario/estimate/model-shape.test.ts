@@ -1,6 +1,5 @@
 import { expect } from 'chai';
 import { LLAMA_CONFIGS, llamaServer } from '../../../../bench/estimate/published.ts';
-import { describeAccuracy } from '../../../../sim/scenario/estimate/accuracy.ts';
 import { kvBytesOf } from '../../../../sim/scenario/estimate/kv-cache.ts';
 import { kvCapacityOf } from '../../../../sim/scenario/estimate/memory.ts';
 import { checkServer } from '../../../../sim/scenario/estimate/memory-fit.ts';
@@ -154,13 +153,5 @@ describe('an estimated server', () => {
   it('reads more experts in a larger batch', () => {
     const steps = new Map(estimateTimings({ ...SERVER, shape: shapeOf(MIXTRAL) }).decode);
     expect(steps.get(16)! / steps.get(1)!).to.be.within(2.5, 4);
-  });
-
-  it('states a measured error only where it was tested', () => {
-    expect(describeAccuracy(SERVER, false)).to.include('median error');
-    const other = { ...llamaServer('Llama-3.1-8B', 'l4', 2), precision: 'int4' } as const;
-    expect(describeAccuracy(other, true))
-      .to.match(/GPU l4.*PCIe.*4-bit/)
-      .and.not.include('%');
   });
 });
