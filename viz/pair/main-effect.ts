@@ -60,7 +60,7 @@ const MEASURES: readonly Measure[] = [
     target: showMetric('failed'),
     of: ({ requests }) => [sum(Object.values(requests.errors)), requests.total - requests.open],
     describe: (value) => `${value} requests failed`,
-    ratio: { total: ANSWERS, denominatorOf: ({ requests }) => requests.total },
+    ratio: { total: ANSWERS, denominatorOf: ({ requests }) => requests.total - requests.open },
   },
   {
     weight: 10,

@@ -82,10 +82,12 @@ describe('the tables of a run', () => {
     const longest = Math.max(...served.of('requests').map((row) => Number(row.generated_tokens)));
     const early = sumOf('serving', 'generated_tokens') - sumOf('requests', 'generated_tokens');
     expect(early).to.be.within(1, unfinished.length * longest);
-    expect(sumOf('serving', 'within_objective')).to.equal(withinObjective).and.be.above(0);
-    expect(served.of('requests').filter((row) => /true/i.test(row.within_objective))).to.have.length(
-      withinObjective,
-    );
+    const within = served.of('requests').filter((row) => /true/i.test(row.within_objective));
+    expect(within).to.have.length(withinObjective);
+    // An open stream that is on course counts in the summary, but has ended in no interval.
+    const onCourse = within.filter(({ outcome }) => outcome === 'OPEN').length;
+    expect(onCourse).to.be.within(1, withinObjective - 1);
+    expect(sumOf('serving', 'within_objective')).to.equal(withinObjective - onCourse);
     expect(of('serving')[0]).to.include({ energy_joules: '', judged: '' });
   });
 

@@ -2,9 +2,10 @@ import { expect } from 'chai';
 import type { Summary } from '../../../sim/record/summary.ts';
 import { findMainEffect } from '../../../viz/pair/main-effect.ts';
 
-const withFailures = (failed: number, total = 1_000) => ({
-  total,
-  ok: total - failed,
+const withFailures = (failed: number, ended = 1_000, open = 0) => ({
+  total: ended + open,
+  ok: ended - failed,
+  open,
   errors: { BUSY: failed },
 });
 const voted = (fate: string) => [{ proposal: 'raise', cluster: 'france', fate }];
@@ -33,6 +34,7 @@ describe('the main effect of a pair', () => {
       'latency_p95_s',
       'requests',
     ],
+    [{ requests: withFailures(90, 1_000, 5) }, '90 of 1,000 requests failed', 'failed_per_s', 'metrics'],
     [{ requests: withFailures(20, 2_000) }, '1,980 requests were answered', 'answered_per_s', 'metrics'],
     [
       { pods: { total: 50, ended: { written: 45, NO_HOST: 5 } } },
