@@ -14,7 +14,7 @@ const NOTABLE_ERROR = 0.1;
 const HIGH_MEMORY_SHARE = 0.95;
 
 /** The error to allow for, in bytes. vLLM also measures a pass through an encoder, and its FP4 kernels pad weights. */
-export function memoryErrorOf(server: Server): number {
+function memoryErrorOf(server: Server): number {
   const gibPerGpu = server.shape.encoderWeights > 0 ? 1.75 : 0.75;
   const shareOfWeights = server.precision === 'fp4' ? 0.04 : 0.01;
   return server.gpus * gibPerGpu * 2 ** 30 + shareOfWeights * weightBytesOf(server);
