@@ -46,7 +46,7 @@ describeLong('the sizing guide', () => {
           1,
         ),
       );
-      expect((await shell(calibrate)).stderr).to.include('it was calibrated');
+      expect((await shell(calibrate)).stderr).to.include('it was calibrated with two');
     } finally {
       hub.close();
       rmSync(cwd, { recursive: true, force: true });

@@ -10,6 +10,7 @@ import { ScriptedHub } from '../../live/models/scripted-hub.ts';
 import { ROOT } from '../../support/repository.ts';
 
 const CONFIG = JSON.stringify(LLAMA_CONFIGS['Llama-3.1-8B']);
+const MEASURED = 'My-LLM --gpu h100 --latency 2s --concurrency 1 --prompt-tokens 1000 --output-tokens 200';
 const SCENARIO = `scenario: mine
 duration: 80s
 include: [regions.yaml, models.yaml, machines.yaml, gpus-8b.yaml, server.yaml]
@@ -56,6 +57,23 @@ describe('watershed profile --gpu', function () {
     const { text } = await watershed('run mine.yaml --out run');
     expect(text).to.include('all requests 4.0 /').and.include('server is an estimate: it was calibrated');
     expect(readFileSync(join(folder, 'run/summary.json'), 'utf8')).to.include('is an estimate');
+  });
+
+  it('reproduces a light and a heavy measurement in runs', async () => {
+    const measured =
+      '--prompt-tokens 1000 --output-tokens 200 --concurrency 1 --latency 2s --concurrency 32 --latency 5s';
+    const made = await watershed(`profile My-LLM --gpu h100 --name server --out two.yaml ${measured}`);
+    expect(made.text).to.include('calibrated with two measurements');
+    writeFileSync(join(folder, 'mine-two.yaml'), SCENARIO.replace('server.yaml', 'two.yaml'));
+    for (const [people, seconds] of [
+      [1, 2],
+      [32, 5],
+    ]) {
+      const { text } = await watershed(
+        `run mine-two.yaml --fast --set users.0.people=${people} --out two-${people}`,
+      );
+      expect(Number(/all requests ([\d.]+) \//.exec(text)?.[1]), text).to.be.closeTo(seconds, 0.05 * seconds);
+    }
   });
 
   it('is named as an estimate in a study and in aggregate mode', async () => {
@@ -115,6 +133,8 @@ describe('watershed profile --gpu', function () {
     ['My-LLM --gpu h1000', 64, 'use one of rtx3090'],
     ['My-LLM --gpu card.yaml --gpus 2', 64, 'need "link"'],
     ['My-LLM --gpu h100 --latency 4s', 64, 'needs all of'],
+    [`${MEASURED} --concurrency 64`, 64, 'needs its own --latency'],
+    [`${MEASURED} --latency 3s --latency 4s`, 64, 'at most two'],
     [
       'My-LLM --gpu h100 --latency 9ms --concurrency 1 --prompt-tokens 9 --output-tokens 99',
       64,
