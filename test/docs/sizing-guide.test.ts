@@ -9,6 +9,7 @@ import { ScriptedHub } from '../live/models/scripted-hub.ts';
 import { ROOT } from '../support/repository.ts';
 import { describeLong } from '../support/long.ts';
 import { QWEN3_32B } from './qwen3-32b.ts';
+import { refreshExcerpt } from './shown-output.ts';
 
 const PAGE = readFileSync(join(ROOT, 'docs/guides/sizing.md'), 'utf8');
 
@@ -35,17 +36,12 @@ describeLong('the sizing guide', () => {
       writeFileSync(join(cwd, 'sizing.yaml'), blocksIn('yaml')[0]);
       const [estimate, sweep, calibrate] = blocksIn('sh');
       expect((await shell(estimate)).stderr).to.equal(blocksIn('text')[0]);
-      expect((await shell(sweep)).stdout).to.include('is an estimate');
+      const excerpt = blocksIn('text')[1];
+      expect(refreshExcerpt(excerpt, (await shell(sweep)).stdout)).to.equal(excerpt);
 
-      const { variants } = JSON.parse(readFileSync(join(cwd, 'study/study.json'), 'utf8'));
-      const shown = PAGE.match(/^\| \d.*/gm)!.flatMap((row) => row.split('|').slice(2, -1).map(Number));
-      expect(shown).to.have.length(variants.length);
-      shown.forEach((percent, i) =>
-        expect(variants[i].measures['demand within objective, %'].mean, variants[i].name).to.be.closeTo(
-          percent,
-          1,
-        ),
-      );
+      await shell(`${estimate.trim()} --precision fp8 --force`);
+      expect((await shell(sweep)).stdout).to.include('speed=100%: 1 × server.');
+
       expect((await shell(calibrate)).stderr).to.include('it was calibrated with two');
     } finally {
       hub.close();
