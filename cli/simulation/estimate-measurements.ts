@@ -48,6 +48,6 @@ export function describeCalibration({ basis, base, load }: Calibration): string[
   if (basis === 'one') return [scaled];
   return [
     scaled,
-    'The two measurements are too alike to show how times grow with load, so their mean counts as one. Measure once with 1 to 4 concurrent requests, and once near the most that the server can take.',
+    'The two measurements are too alike to show how times grow with load, so their mean counts as one. Measure once with 1 to 4 concurrent requests, and once near your peak load.',
   ];
 }
