@@ -14,7 +14,6 @@ import { QWEN3_32B } from './qwen3-32b.ts';
 const RECIPE = parse(
   /^```yaml\n([^]*?)^```$/m.exec(readFileSync(join(ROOT, 'docs/guides/sizing.md'), 'utf8'))![1],
 );
-const GOAL_PERCENT = 99;
 const REASONING = { contextTokens: [200, 1_000], generatedTokens: [1_000, 8_000] };
 
 const DEMANDS = [
@@ -40,7 +39,7 @@ describeLong('the sizing guide’s run length', () => {
     { until, ...times }: RunTimes,
     counts: string,
     seeds: string,
-  ): { shares: number[]; warnings: string[] } {
+  ): { fleet: number | null; warnings: string[] } {
     const scenario = {
       ...RECIPE,
       ...times,
@@ -52,9 +51,9 @@ describeLong('the sizing guide’s run length', () => {
     watershed(
       `sweep sizing.yaml --fast --jobs 1 --seeds ${seeds} --out study --set clusters.site.nodes.server.count=${counts}`,
     );
-    const { variants }: StudyReport = JSON.parse(readFileSync(join(cwd, 'study/study.json'), 'utf8'));
+    const { variants, sizing }: StudyReport = JSON.parse(readFileSync(join(cwd, 'study/study.json'), 'utf8'));
     return {
-      shares: variants.map(({ measures }) => measures['demand within objective, %']!.mean),
+      fleet: sizing!.answers[0].smallest,
       warnings: lengthWarningsIn(variants.flatMap(({ warnings = [] }) => warnings.map(({ text }) => text))),
     };
   }
@@ -69,14 +68,11 @@ describeLong('the sizing guide’s run length', () => {
       const written = { warmUp: RECIPE.warmUp, until: RECIPE.users[0].until, duration: RECIPE.duration };
       const first = sweep(users, written, `1..${most}`, '1..5');
       const times = followAdvice(written, first.warnings);
-      const { shares, warnings } =
+      const { fleet, warnings } =
         first.warnings.length === 0 ? first : sweep(users, times, `1..${most}`, '1..5');
       expect(warnings).to.deep.equal([]);
-      const fleet = 1 + shares.findIndex((share) => share >= GOAL_PERCENT);
       expect(fleet, 'a fleet that passes, above one that fails').to.be.above(1);
 
-      const [smaller, same] = sweep(users, timesTen(times), `${fleet - 1},${fleet}`, '1..2').shares;
-      expect(smaller).to.be.below(GOAL_PERCENT);
-      expect(same).to.be.at.least(GOAL_PERCENT);
+      expect(sweep(users, timesTen(times), `${fleet! - 1},${fleet}`, '1..2').fleet).to.equal(fleet);
     });
 });
