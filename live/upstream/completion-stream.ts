@@ -32,6 +32,8 @@ export class CompletionStream {
   deltas = 0;
   /** The prompt tokens that the server read from its cache, if it reports them. */
   cachedTokens = 0;
+  /** A token limit that the server was not given. Output beyond it is discarded. */
+  limitTokens = Infinity;
 
   protected readonly task: GenerateTask;
   /** While true, output is collected but not passed to `onText`. */
@@ -56,6 +58,16 @@ export class CompletionStream {
     return this.content.taken;
   }
 
+  /** The server's count so far, or a lower bound if it has sent none. */
+  get generatedTokens(): number {
+    return Math.max(this.counts?.generatedTokens ?? 0, this.deltas);
+  }
+
+  /** True if the answer has reached `limitTokens` before its end. */
+  get isFull(): boolean {
+    return this.finishReason === undefined && this.generatedTokens >= this.limitTokens;
+  }
+
   get details(): TextDetails {
     return detailsOf(this.reasoning.taken, this.logprobs);
   }
@@ -73,7 +85,7 @@ export class CompletionStream {
     const lines = part.split('\n');
     lines[0] = this.partialLine + lines[0]!;
     this.partialLine = lines.pop()!;
-    for (const line of lines) this.readLine(line.endsWith('\r') ? line.slice(0, -1) : line);
+    for (const line of lines) if (!this.isFull) this.readLine(line.endsWith('\r') ? line.slice(0, -1) : line);
     if (this.partialLine.length + this.eventData.length > MAX_CHARACTERS)
       throw malformed('an event is too long');
     if (this.outputCharacters > MAX_CHARACTERS)

@@ -20,6 +20,21 @@ export class UpstreamBusy extends UpstreamError {}
 /** The model's chat template raised an error. It may accept the same text with other roles. */
 export class TemplateRejection extends InvalidRequest {}
 
+/** The request does not fit. Some servers count the token limit too, and may accept the same prompt without it. */
+export class LengthRejection extends InvalidRequest {
+  /** The model's context, if it is known. */
+  readonly contextTokens: number | undefined;
+
+  constructor(contextTokens: number | undefined) {
+    const size = contextTokens === undefined ? '' : ` of ${contextTokens} tokens`;
+    super(
+      'context_length_exceeded',
+      `the input exceeds the upstream model's context length${size}; shorten it`,
+    );
+    this.contextTokens = contextTokens;
+  }
+}
+
 const PARAMETERS = [
   ...UPSTREAM_FIELDS,
   'messages',
@@ -34,6 +49,11 @@ const PARAMETERS = [
 /** Without a token limit, some versions of vLLM compute one from the context, and then complain that it is negative. */
 const CONTEXT_EXCEEDED =
   /context[ _](length|size|window)|maximum model length|max_tokens must be at least 1/i;
+/** vLLM and OpenAI refuse a token limit that the model could never reach. */
+const LIMIT_EXCEEDED = /^max_(completion_)?tokens(=\d+ cannot be greater than| is too large)/;
+/** The context in the errors of vLLM and OpenAI, and of llama.cpp. */
+const CONTEXT_SIZE =
+  /(?:maximum (?:context|model) length (?:is|of) |max_model_len=(?:max_total_tokens=)?|available context size \()(\d{1,8})\b/;
 /** llama.cpp reports an overlong embedding input with status 500. */
 const BATCH_EXCEEDED = /^input \(\d+ tokens\) is too large to process|^input is too large to process/;
 /** llama.cpp and Ollama use status 500 for malformed tools, schemas and options, and for messages that the model cannot read. */
@@ -66,10 +86,12 @@ export function errorOf(status: number, body: unknown): Error {
     return new UpstreamError(
       "the upstream server has tool calls turned off; the node's operator must start it with --enable-auto-tool-choice and --tool-call-parser",
     );
-  if (code === 413 || (isClientError && CONTEXT_EXCEEDED.test(labels)) || BATCH_EXCEEDED.test(message))
+  if (isClientError && (CONTEXT_EXCEEDED.test(labels) || LIMIT_EXCEEDED.test(message)))
+    return new LengthRejection(Number(CONTEXT_SIZE.exec(message)?.[1]) || undefined);
+  if (code === 413 || BATCH_EXCEEDED.test(message))
     return new InvalidRequest(
       'context_length_exceeded',
-      "the request exceeds the upstream model's context length; shorten the input or lower max_tokens",
+      'the input is larger than the upstream server accepts; shorten it',
     );
   if ((isClientError || code === 500) && TEMPLATE_REJECTED.test(message))
     return new TemplateRejection(

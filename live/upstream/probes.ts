@@ -1,4 +1,5 @@
 /** Requests that identify and check a server. None of them contains a prompt or generates a token. */
+import { isCount } from './completion-stream.ts';
 import { isLoopback, objectsIn, type UpstreamConfig } from './config.ts';
 import type { Connection } from './connection.ts';
 import { hiddenOllama, parseObject, UpstreamError } from './errors.ts';
@@ -83,6 +84,19 @@ export async function inspectOllama(
   if (shown === undefined) throw hiddenOllama();
   if (shown['remote_host']) checkCloudRegion(config);
   return Array.isArray(shown['capabilities']) ? shown['capabilities'] : [];
+}
+
+/** Returns the context with which Ollama has loaded the model, if it says. Its errors do not state it. Never rejects. */
+export async function readOllamaContext(
+  connection: Connection,
+  { upstreamModel }: UpstreamConfig,
+  signal?: AbortSignal,
+): Promise<number | undefined> {
+  const listing = await connection.read(`${connection.rootPath}/api/ps`, undefined, signal).catch(() => '');
+  const loaded = objectsIn(parseObject(listing)?.['models']);
+  const own = loaded.find(({ name }) => name === upstreamModel || name === `${upstreamModel}:latest`);
+  const tokens = own?.['context_length'];
+  return isCount(tokens) && tokens > 0 ? tokens : undefined;
 }
 
 /** Rejects a cloud model by its name, which also works if a local proxy hides Ollama. */

@@ -13,7 +13,16 @@ import {
 import { CompletionStream, isCount, type TokenCounts } from './completion-stream.ts';
 import { isObject, readApiKey, type UpstreamConfig } from './config.ts';
 import { Connection, DEFAULT_LIMITS, type ConnectionOutcome, type Limits } from './connection.ts';
-import { errorOf, malformed, parseObject, TemplateRejection, UpstreamBusy, UpstreamError } from './errors.ts';
+import { vectorsOf } from './embedding-vectors.ts';
+import {
+  errorOf,
+  LengthRejection,
+  malformed,
+  parseObject,
+  TemplateRejection,
+  UpstreamBusy,
+  UpstreamError,
+} from './errors.ts';
 import { Health } from './health.ts';
 import {
   fromOllamaEmbeddings,
@@ -23,7 +32,7 @@ import {
   unsupported,
 } from './ollama-dialect.ts';
 import { completionRequest, embeddingRequest, type EmbedTask, type GenerateTask } from './openai-dialect.ts';
-import { checkCloudName, identify, ignoreLastingError, inspectOllama } from './probes.ts';
+import { checkCloudName, identify, ignoreLastingError, inspectOllama, readOllamaContext } from './probes.ts';
 import { simplifyRoles } from './strict-roles.ts';
 
 type Result = TokenCounts & { readonly output: Output };
@@ -243,8 +252,8 @@ export class Upstream implements Backend {
   /** Only the server knows the prompt's length in tokens, so a job with a budget first asks for a single token to learn it. */
   private async generateWithinBudget(task: GenerateTask, job: InferenceJob): Promise<Result> {
     const { budgetTokens, maxTokens } = job;
-    if (budgetTokens === undefined) return this.generate(task, job);
-    const { output, promptTokens } = await this.generate(task, {
+    if (budgetTokens === undefined) return this.generateWithinContext(task, job);
+    const { output, promptTokens } = await this.generateWithinContext(task, {
       ...job,
       maxTokens: 1,
       onText: () => undefined,
@@ -257,32 +266,73 @@ export class Upstream implements Backend {
       };
     const room = budgetTokens - promptTokens;
     if (room < 1) throw overBudget(promptTokens, budgetTokens);
-    const result = await this.generate(task, { ...job, maxTokens: Math.min(maxTokens || room, room) });
+    const result = await this.generateWithinContext(task, {
+      ...job,
+      maxTokens: Math.min(maxTokens || room, room),
+    });
     return { ...result, promptTokens };
   }
 
-  /** Always streams, so that a cancelled job has its text and a token count. */
-  private async generate(task: GenerateTask, job: InferenceJob): Promise<Result> {
+  /**
+   * Treats the token limit as a ceiling, as llama.cpp and Ollama do. Other servers refuse a limit that does not fit after
+   * the prompt. The refusal generates nothing, so the request is sent again without the limit, and billed once.
+   */
+  private async generateWithinContext(task: GenerateTask, job: InferenceJob): Promise<Result> {
+    const { config, connection } = this;
+    let hasOutput = false;
+    const onText: InferenceJob['onText'] = (...delta) => {
+      hasOutput = true;
+      job.onText?.(...delta);
+    };
+    try {
+      return await this.generate(task, { ...job, onText }, job.maxTokens);
+    } catch (first) {
+      if (!(first instanceof LengthRejection)) throw first;
+      if (config.server === 'ollama')
+        throw new LengthRejection(await readOllamaContext(connection, config, job.signal));
+      if (config.server === 'llama.cpp' || job.maxTokens === 0 || hasOutput) throw first;
+      return await this.generate(task, job, 0).catch((second: unknown) => {
+        throw second instanceof LengthRejection && second.contextTokens === undefined ? first : second;
+      });
+    }
+  }
+
+  /**
+   * Always streams, so that a cancelled job has its text and a token count.
+   * @param sentLimit the job's token limit, or 0 to send none and end the stream here when it reaches the limit
+   */
+  private async generate(task: GenerateTask, job: InferenceJob, sentLimit: number): Promise<Result> {
     const { maxTokens, signal, onText, cachePartition } = job;
     const { config, connection } = this;
     const isOllama = config.server === 'ollama';
     const isChat = task.kind === 'chat';
     const stream = new (isOllama ? OllamaStream : CompletionStream)(task, onText);
+    if (sentLimit !== maxTokens) stream.limitTokens = maxTokens;
     const path = isOllama
       ? `${connection.rootPath}/api/${isChat ? 'chat' : 'generate'}`
       : `${connection.basePath}${isChat ? '/chat' : ''}/completions`;
     const request = isOllama
-      ? ollamaRequest(task, maxTokens, config.upstreamModel)
-      : completionRequest(task, maxTokens, config, this.saltOf(cachePartition));
+      ? ollamaRequest(task, sentLimit, config.upstreamModel)
+      : completionRequest(task, sentLimit, config, this.saltOf(cachePartition));
+    const stop = new AbortController();
     const keepAlive = setInterval(() => stream.keepAlive(), KEEP_ALIVE_MS);
+    const read = (part: string): void => {
+      stream.push(part);
+      if (stream.isFull) stop.abort();
+    };
     let ending: ConnectionOutcome;
     try {
-      ending = await connection.send(path, request, (part) => stream.push(part), signal);
+      ending = await connection.send(
+        path,
+        request,
+        read,
+        AbortSignal.any([stop.signal, ...(signal ? [signal] : [])]),
+      );
     } catch (error) {
       if (task.kind !== 'chat' || !(error instanceof TemplateRejection) || stream.deltas > 0) throw error;
       const messages = simplifyRoles(task.messages);
       if (messages === null) throw error;
-      return await this.generate({ ...task, messages }, job);
+      return await this.generate({ ...task, messages }, job, sentLimit);
     } finally {
       clearInterval(keepAlive);
     }
@@ -292,9 +342,9 @@ export class Upstream implements Backend {
       const prompt = task.kind === 'chat' ? [task.messages, task.upstream.tools] : task.prompt;
       return {
         // Tool calls are left out, because their arguments may be incomplete.
-        output: { kind: 'text', text, ...details, finishReason: 'cancelled' },
+        output: { kind: 'text', text, ...details, finishReason: stream.isFull ? 'length' : 'cancelled' },
         promptTokens: ending === 'unsent' ? 0 : counts?.promptTokens || estimateTokens(prompt),
-        generatedTokens: capped(Math.max(counts?.generatedTokens ?? 0, stream.deltas)),
+        generatedTokens: capped(stream.generatedTokens),
       };
     }
     if (finishReason === undefined)
@@ -335,34 +385,6 @@ function checkTask(task: GenerateTask): void {
       'invalid_value',
       'chat_template_kwargs must not contain chat_template or tokenize',
     );
-}
-
-/** Returns the vectors in the order of the inputs. A server may ignore `encoding_format` and send numbers. */
-function vectorsOf(data: unknown, count: number): Float32Array[] {
-  if (!Array.isArray(data) || data.length !== count) throw malformed('expected one embedding for each input');
-  const vectors = new Array<Float32Array>(count);
-  data.forEach((item: unknown, position) => {
-    const { index = position, embedding } = isObject(item) ? item : {};
-    if (!isCount(index) || index >= count || index in vectors)
-      throw malformed('an embedding has a wrong index');
-    vectors[index] = vectorOf(embedding);
-  });
-  if (vectors.some(({ length }) => length !== vectors[0]!.length))
-    throw malformed('the embeddings differ in length');
-  return vectors;
-}
-
-function vectorOf(embedding: unknown): Float32Array {
-  let vector = new Float32Array(0);
-  if (typeof embedding === 'string') {
-    const bytes = new Uint8Array(Buffer.from(embedding, 'base64'));
-    if (bytes.length % 4 === 0) vector = new Float32Array(bytes.buffer);
-  } else if (Array.isArray(embedding) && embedding.every((value) => typeof value === 'number')) {
-    vector = Float32Array.from(embedding);
-  }
-  if (vector.length === 0 || !vector.every(Number.isFinite))
-    throw malformed('an embedding is not a vector of numbers');
-  return vector;
 }
 
 /** Estimates the tokens of a prompt that was cancelled before the server reported its count. */

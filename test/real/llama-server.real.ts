@@ -181,10 +181,18 @@ describe('llama-server as an upstream @llama', function () {
   it("reports overlong input and malformed tools as the client's errors", async () => {
     const long = 'x'.repeat(CONTEXT_TOKENS + 1);
     const tooLong = { status: 400, code: 'context_length_exceeded' };
-    expect(await errorOf(client.completions.create({ model: 'chat', prompt: long }))).to.include(tooLong);
+    const error = await errorOf(client.completions.create({ model: 'chat', prompt: long }));
+    expect(error).to.include(tooLong);
+    expect(error.message).to.contain(`${CONTEXT_TOKENS} tokens`);
     expect(await errorOf(client.embeddings.create({ model: 'embed', input: long }))).to.include(tooLong);
     const tools = [{ type: 'function', function: {} }] as never;
     expect(await errorOf(client.chat.completions.create({ ...CHAT, tools }))).to.include({ status: 400 });
+  });
+
+  it('answers a request whose token limit exceeds the context', async () => {
+    const prompt = 'x'.repeat(CONTEXT_TOKENS - 20);
+    const { usage } = await client.completions.create({ model: 'chat', prompt, max_tokens: 32_000 });
+    expect(usage!.completion_tokens).to.be.within(1, 20);
   });
 
   it('stops the server when the client disconnects', async () => {

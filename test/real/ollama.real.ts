@@ -173,6 +173,16 @@ describe('Ollama as an upstream @ollama', function () {
     expect(full.usage!.total_tokens).to.be.within(CONTEXT_TOKENS, CONTEXT_TOKENS + 1);
   });
 
+  it('states the context when a prompt exceeds it', async () => {
+    // Ollama lists models that share their weights under the name that it loaded first.
+    await fetch(`${origin}/api/generate`, { method: 'POST', body: '{"model":"a/chat","keep_alive":0}' });
+    await eventually('the weights are unloaded', async () =>
+      expect(await (await fetch(`${origin}/api/ps`)).text()).not.to.match(/a\/(chat|think)/),
+    );
+    const error = await errorOf(client.chat.completions.create({ ...CHAT, messages: [user(DOCUMENT)] }));
+    expect(error.message).to.contain(`${CONTEXT_TOKENS} tokens`);
+  });
+
   it("returns the server's embeddings, and truncates only on request", async () => {
     const request = { model: 'a/embed', input: ['river', 'sea'], dimensions: 8 };
     const ours = await client.embeddings.create(request);

@@ -160,7 +160,12 @@ describe('a live federation with upstream servers', function () {
       );
       return askStreamed(calls, { method: 'POST', path: '/v1/ask', key, body, patienceMs: 10_000 }, onText);
     };
+    // The server refuses the token limit, so the node sends this request twice.
+    const whole = server.script;
+    const tooMany = reply(400, { error: { message: "This model's maximum context length is 64 tokens." } });
+    server.script = (response, request) => (request.body['max_tokens'] ? tooMany : whole)(response, request);
     await askAs('whole', () => undefined);
+    expect(server.requests).to.have.length(2);
     server.script = (response) => response.write(events({ ...usage(17, 3), ...delta({ content: 'abc' }) }));
     await errorOf(askAs('cancelled', () => expect.fail('the client hangs up')));
     const billed = async () => {

@@ -426,6 +426,60 @@ describe('an upstream', () => {
     });
   });
 
+  describe('treats the token limit as a ceiling', () => {
+    const refuse = (message: string): Script => reply(400, { error: { message: `${message} ${ECHO}` } });
+    const TOO_MANY = refuse("This model's maximum context length is 32768 tokens. However, you requested");
+    const unlessLimited =
+      (refusal: Script, script: Script): Script =>
+      (response, request) =>
+        (request.body['max_tokens'] ? refusal : script)(response, request);
+    const limitsSent = () => server.requests.map(({ body }) => body['max_tokens']);
+
+    for (const [title, refusal] of Object.entries({
+      'does not fit after the prompt': TOO_MANY,
+      'exceeds the context': refuse('max_tokens=32000 cannot be greater than max_model_len=4096.'),
+      'exceeds the longest answer': refuse('max_tokens is too large: 32000.'),
+    }))
+      it(`by omitting a limit that ${title}`, async () => {
+        server.script = unlessLimited(refusal, answer('a', 'b'));
+        const result = await run({ maxTokens: 32_000 });
+        expect(result).to.include({ promptTokens: 11, generatedTokens: 2 });
+        expect(result.output).to.include({ text: 'ab', finishReason: 'stop' });
+        expect(limitsSent()).to.deep.equal([32_000, undefined]);
+      });
+
+    it('by ending the answer at the omitted limit', async () => {
+      const tokens = [...'abcd'].map((content, i) => ({ ...usage(40, i + 1), ...delta({ content }) }));
+      server.script = unlessLimited(TOO_MANY, (response) => response.write(events(...tokens)));
+      let streamed = '';
+      const result = await run({ maxTokens: 3, onText: (text) => (streamed += text) });
+      expect(result).to.include({ promptTokens: 40, generatedTokens: 3 });
+      expect(result.output).to.include({ text: 'abc', finishReason: 'length' });
+      expect(streamed).to.equal('abc');
+      await server.requests[1].closed;
+    });
+
+    it('but does not repeat a request that has produced output', async () => {
+      const error = { code: 400, message: 'context length' };
+      let fail: () => void;
+      const script: Script = (response) => {
+        response.write(events(delta({ content: 'a' })));
+        fail = () => response.end(events({ error }));
+      };
+      await failure(script, { maxTokens: 5, onText: () => fail() });
+      expect(limitsSent()).to.deep.equal([5]);
+    });
+
+    it('and states the context if the prompt alone is too long', async () => {
+      for (const second of [TOO_MANY, refuse('max_tokens must be at least 1, got -5.')]) {
+        const error = await failure(unlessLimited(TOO_MANY, second), { maxTokens: 32_000 });
+        expect(error).to.include({ code: 'context_length_exceeded' });
+        expect(error.message).to.contain('32768 tokens');
+      }
+      expect(limitsSent()).to.deep.equal([32_000, undefined, 32_000, undefined]);
+    });
+  });
+
   describe("reports the client's error", () => {
     const cases: [string, Script, string][] = [
       [
