@@ -14,16 +14,22 @@ export interface TextFormat {
   body(output: TextOutput, counts: TokenCounts): object;
   start(): string;
   add(delta: Required<TextDelta>): string;
+  /** An event without new output, if the format has one. */
+  keepAlive?(): string;
   end(output: TextOutput, counts: TokenCounts): string;
   /** Clients treat a stream that merely ends as complete, so a failure needs an event. */
   fail(error: ApiError): string;
 }
+
+const COMMENT = ': keep-alive\n\n';
 
 export class ApiReply {
   /** The text that has been sent in events. */
   streamed = '';
   private reasoningSent = 0;
   private logprobsSent = 0;
+  /** True if no output has been sent since the last call of `keepAlive`. */
+  private isIdle = true;
   private readonly response: Response;
   private readonly request: ApiRequest;
   private readonly format: TextFormat;
@@ -34,7 +40,7 @@ export class ApiReply {
     this.format = format;
   }
 
-  /** Sends a stream's next part, or a keep-alive if it is empty. Headers wait until then, so that earlier errors get their HTTP status. */
+  /** Sends a stream's next part, or a comment if it is empty. Headers wait until then, so that earlier errors get their HTTP status. */
   write(text: string, { reasoning = '', logprobs = [] }: TextDetails): void {
     if (!this.response.headersSent) {
       this.response.writeHead(200, { 'Content-Type': 'text/event-stream; charset=utf-8', ...STREAM_HEADERS });
@@ -43,7 +49,19 @@ export class ApiReply {
     this.streamed += text;
     this.reasoningSent += reasoning.length;
     this.logprobsSent += logprobs.length;
-    this.response.write(this.format.add({ text, reasoning, logprobs }) || ': keep-alive\n\n');
+    const events = this.format.add({ text, reasoning, logprobs });
+    if (events !== '') this.isIdle = false;
+    this.response.write(events || COMMENT);
+  }
+
+  /**
+   * Call this periodically. Some clients' timeouts ignore comments, so an idle stream gets an event. Such an event may
+   * repeat the whole response, which is too large to send for each empty part.
+   */
+  keepAlive(): void {
+    if (this.isIdle && this.response.headersSent) this.response.write(this.format.keepAlive?.() ?? COMMENT);
+    else this.write('', {});
+    this.isIdle = true;
   }
 
   finish(output: Output, counts: TokenCounts): void {

@@ -12,6 +12,7 @@ import { isName, MAX_TOKENS } from '../base/ask-request.ts';
 import { invalidValue, unsupportedParameter } from '../base/openai-errors.ts';
 import { readFields, readFlag, readInteger, readList, readNumber, type Fields } from './openai-fields.ts';
 import { readMessage } from './openai-messages.ts';
+import type { ResponseTools } from './responses-tools.ts';
 
 export interface ApiRequest {
   readonly model: string;
@@ -26,7 +27,11 @@ export interface ApiRequest {
   /** Separates the prompt caches of an application's users (R6.1-7). */
   readonly cacheScope?: string;
   /** Present on `/responses`, whose answer repeats the settings. */
-  readonly responses?: { readonly settings: object; readonly mayKeepItems: boolean };
+  readonly responses?: {
+    readonly settings: object;
+    readonly tools: ResponseTools;
+    readonly mayKeepItems: boolean;
+  };
 }
 
 const MAX_INPUTS = 2_048;

@@ -125,7 +125,7 @@ function serve(
     const terms = readHeaders(request, defaultRegionsOf(live, request), caller?.key?.grant);
     const format = asked.responses ? new ResponsesFormat(asked, recent) : new CompletionsFormat(asked);
     const reply = new ApiReply(response, asked, format);
-    if (isStreamed) keepAlive(response, () => reply.write('', {}));
+    if (isStreamed) keepAlive(response, () => reply.keepAlive());
     const question = {
       model,
       task,

@@ -75,6 +75,15 @@ export class ResponsesFormat implements TextFormat {
     return this.takeEvents();
   }
 
+  /** Clients replace their copy of the response with this one, so it includes the open item. */
+  keepAlive(): string {
+    const { open, output } = this;
+    const unfinished = open === null ? [] : [itemOf(open, 'in_progress', [partOf(open)])];
+    const response = this.describe('in_progress', { output: [...output, ...unfinished] });
+    this.emit('response.in_progress', { response });
+    return this.takeEvents();
+  }
+
   end(output: TextOutput, counts: TokenCounts): string {
     const response = this.complete(output, counts);
     this.emit(`response.${response.status}`, { response });
@@ -132,11 +141,12 @@ export class ResponsesFormat implements TextFormat {
     this.closeItem(itemOf(item, status, [partOf(item)]));
   }
 
-  private addCall({ id: callId, function: called }: ToolCall, status: string): void {
+  private addCall({ id: callId, function: { name, arguments: given } }: ToolCall, status: string): void {
+    const called = { ...this.request.responses!.tools.resolve(name), arguments: given };
     const item = { type: 'function_call', id: createId('fc'), call_id: callId, ...called, status };
     this.emitItem('output_item.added', { item: { ...item, arguments: '', status: 'in_progress' } });
-    this.emitItem('function_call_arguments.delta', { item_id: item.id, delta: called.arguments });
-    this.emitItem('function_call_arguments.done', { item_id: item.id, ...called });
+    this.emitItem('function_call_arguments.delta', { item_id: item.id, delta: given });
+    this.emitItem('function_call_arguments.done', { item_id: item.id, name: called.name, arguments: given });
     this.closeItem(item);
   }
 

@@ -6,6 +6,7 @@ import { readFields, readList, readString, typeOf, type Fields } from './openai-
 import { ECHOED_FIELDS, readContent, readRole } from './openai-messages.ts';
 import { chatRequest, GENERATION_FIELDS, type ApiRequest } from './openai-requests.ts';
 import type { CallerItems } from './recent-items.ts';
+import { chatNameOf, readNamespace, ResponseTools } from './responses-tools.ts';
 
 const STATEFUL_FIELDS = ['previous_response_id', 'conversation'];
 /** The settings that a response repeats, with their defaults. */
@@ -41,25 +42,18 @@ export function readResponsesRequest(body: unknown, recent: CallerItems): ApiReq
   const stateful = STATEFUL_FIELDS.find((name) => name in fields);
   if (stateful !== undefined)
     throw unsupportedParameter(stateful, 'The gateway stores no conversations, so send all turns in input');
-  const {
-    input,
-    instructions = '',
-    tools,
-    tool_choice: choice,
-    text = {},
-    reasoning = {},
-    include = [],
-  } = fields;
+  const { input, instructions = '', text = {}, reasoning = {}, include = [] } = fields;
   const messages = readInput(typeof input === 'string' ? [{ role: 'user', content: input }] : input, recent);
   if (instructions !== '')
     messages.unshift({ role: 'system', content: readString(instructions, 'instructions') });
   if (messages.length === 0) throw invalidValue('input', 'must have at least one message');
   const { format, verbosity } = readFields(text, 'text', ['format', 'verbosity']);
+  const tools = new ResponseTools(fields['tools'] ?? []);
   const chat = {
     ...fields,
-    tools: tools === undefined ? undefined : readList(tools, 'tools', readFunction),
-    tool_choice: typeof choice === 'object' ? readFunction(choice, 'tool_choice') : choice,
-    response_format: typeOf(format) === 'json_schema' ? nestUnderType(format as Fields) : format,
+    tools: tools.functions.length === 0 ? undefined : tools.functions,
+    tool_choice: tools.readChoice(fields['tool_choice']),
+    response_format: typeOf(format) === 'json_schema' ? nestSchema(format as Fields) : format,
     verbosity,
     reasoning_effort: readFields(reasoning, 'reasoning', ['effort', 'summary', 'generate_summary'])['effort'],
     logprobs: readList(include, 'include', readString).includes('message.output_text.logprobs'),
@@ -69,18 +63,17 @@ export function readResponsesRequest(body: unknown, recent: CallerItems): ApiReq
   );
   return {
     ...chatRequest(chat, messages, 'max_output_tokens'),
-    responses: { settings: Object.fromEntries(settings), mayKeepItems: fields['store'] !== false },
+    responses: {
+      settings: { ...Object.fromEntries(settings), tools: tools.offered },
+      tools,
+      mayKeepItems: fields['store'] !== false,
+    },
   };
 }
 
-function readFunction(tool: unknown, path: string): object {
-  if (typeOf(tool) !== 'function') throw unsupportedParameter(path, 'Use only tools of type "function"');
-  return nestUnderType(readFields(tool, path, ['type', 'name', 'description', 'parameters', 'strict']));
-}
-
-/** Converts `{ type: 'function', name }` to the chat form, `{ type: 'function', function: { name } }`. */
-function nestUnderType({ type, ...rest }: Fields): object {
-  return { type, [type as string]: rest };
+/** Converts `{ type: 'json_schema', name }` to the chat form, `{ type: 'json_schema', json_schema: { name } }`. */
+function nestSchema({ type, ...rest }: Fields): object {
+  return { type, json_schema: rest };
 }
 
 function readInput(input: unknown, recent: CallerItems): ChatMessage[] {
@@ -126,9 +119,12 @@ function readItem(item: unknown, path: string): ChatMessage {
       return { role: 'assistant', content: '', reasoning };
     }
     case 'function_call': {
-      const call = read('call_id', 'name', 'arguments');
+      const call = read('call_id', 'name', 'namespace', 'arguments');
       const text = (name: string): string => readString(call[name], `${path}.${name}`);
-      const called = { name: text('name'), arguments: text('arguments') };
+      const namespace = 'namespace' in call && {
+        namespace: readNamespace(call['namespace'], `${path}.namespace`),
+      };
+      const called = { name: chatNameOf({ name: text('name'), ...namespace }), arguments: text('arguments') };
       return {
         role: 'assistant',
         content: '',
@@ -136,7 +132,7 @@ function readItem(item: unknown, path: string): ChatMessage {
       };
     }
     case 'function_call_output': {
-      const { call_id: id, output } = read('call_id', 'output', 'name');
+      const { call_id: id, output } = read('call_id', 'output', 'name', 'namespace');
       return {
         role: 'tool',
         toolCallId: readString(id, `${path}.call_id`),

@@ -12,6 +12,13 @@ const model = 'chat';
 const ORIGIN = 'app://notes.example';
 const IMAGE = `data:image/png;base64,${'A'.repeat(2_000_000)}`;
 const CALL = { id: 'c1', type: 'function', function: { name: 'rain', arguments: '{}' } };
+const SEARCH = { type: 'web_search', external_web_access: false };
+const functionOf = (name: string) => ({ type: 'function', name });
+const groupOf = (name: string, ...names: string[]) => ({
+  type: 'namespace',
+  name,
+  tools: names.map(functionOf),
+});
 
 describe('a gateway with default regions and an upstream in another region', function () {
   this.timeout(120_000);
@@ -138,6 +145,62 @@ describe('a gateway with default regions and an upstream in another region', fun
     }
   });
 
+  describe('with tools in namespaces', () => {
+    const namesSent = (): string[] => received()['tools'].map((tool: Json) => tool['function'].name);
+    const callOf = (name: string) => ({ ...CALL, function: { name, arguments: '{}' } });
+
+    it('offers each function under a joined name, and restores the name in a call', async () => {
+      const tools = [functionOf('rain'), { ...groupOf('sky', 'rain', 'sun'), description: 'Weather' }];
+      replyWith(delta({ tool_calls: [callOf('sky__rain')] }, 'tool_calls'));
+      const { output } = await client.responses
+        .stream({ model, input: 'Rain?', tools: tools as never })
+        .finalResponse();
+      expect(namesSent()).to.deep.equal(['rain', 'sky__rain', 'sky__sun']);
+      expect(received()['tools'][1].function.description).to.contain('sky: Weather');
+      expect(output[0]).to.include({ type: 'function_call', namespace: 'sky', name: 'rain' });
+      const result = { type: 'function_call_output', call_id: 'c1', namespace: 'sky', output: 'No.' };
+      for (const call of [output[0], { type: 'item_reference', id: output[0].id }]) {
+        await create({ input: [call, result] });
+        expect(received()['messages'][0].tool_calls).to.deep.equal([callOf('sky__rain')]);
+      }
+    });
+
+    it('shortens long names to 64 characters, and still tells them apart', async () => {
+      const [first, second] = ['a', 'b'].map((letter) => letter + 'x'.repeat(70));
+      const tools = [groupOf(first, 'rain'), groupOf(second, 'rain')];
+      await create({ tools });
+      for (const name of namesSent()) expect(name).to.match(/^\w{58}__rain$/);
+      replyWith(delta({ tool_calls: [callOf(namesSent()[1])] }, 'tool_calls'));
+      expect((await create({ tools })).output[0]).to.include({ namespace: second, name: 'rain' });
+    });
+
+    it('accepts a short name only if one function has it', async () => {
+      const tools = [groupOf('sky', 'rain')];
+      replyWith(delta({ tool_calls: [CALL] }, 'tool_calls'));
+      const { output } = await create({ tools, tool_choice: functionOf('rain') });
+      expect(received()['tool_choice'].function.name).to.equal('sky__rain');
+      expect(output[0]).to.include({ namespace: 'sky', name: 'rain' });
+      for (const other of [functionOf('rain'), groupOf('sea', 'rain')])
+        expect((await create({ tools: [...tools, other] })).output[0]).not.to.have.property('namespace');
+    });
+  });
+
+  it("ignores a hosted tool, and omits it from the response's tools", async () => {
+    const { tools } = await create({ tools: [SEARCH, functionOf('rain')], tool_choice: 'required' });
+    expect(tools).to.deep.equal([functionOf('rain')]);
+    expect(received()['tools']).to.have.length(1);
+    await create({ tools: [SEARCH], tool_choice: 'auto', parallel_tool_calls: true });
+    expect(received()).not.to.have.any.keys('tools', 'tool_choice', 'parallel_tool_calls');
+  });
+
+  it('refuses a forced hosted tool by name', async () => {
+    for (const choice of ['required', { type: 'web_search' }]) {
+      const error = await errorOf(create({ tools: [SEARCH], tool_choice: choice }));
+      expect(error).to.include({ status: 400, param: 'tool_choice' });
+      expect(error.message).to.contain('"web_search"');
+    }
+  });
+
   it('keeps no item with store: false', async () => {
     const [{ id }] = (await create({ store: false })).output;
     expect((await errorOf(create({ input: [{ type: 'item_reference', id }] }))).message).to.contain(
@@ -186,7 +249,11 @@ describe('a gateway with default regions and an upstream in another region', fun
     background: { background: true },
     input: { input: [] },
     'input[0]': { input: [null] },
-    'tools[0]': { tools: [{ type: 'web_search' }] },
+    'tools[0]': { tools: [{ type: 'custom', name: 'patch' }] },
+    'tools[0].type': { tools: [null] },
+    'tools[0].name': { tools: [groupOf('n'.repeat(257), 'rain')] },
+    'tools[0].tools[0]': { tools: [{ ...groupOf('sky'), tools: [groupOf('inner')] }] },
+    'tools[1].tools[0].name': { tools: [functionOf('sky__rain'), groupOf('sky', 'rain')] },
     'input[0].content[0]': {
       input: [{ role: 'user', content: [{ type: 'input_image', image_url: 'river.png' }] }],
     },
