@@ -194,7 +194,7 @@ async function createForm(session: Session, log: ChatLog): Promise<HTMLElement> 
   return stack(status, resume, form, field('Model', model));
 }
 
-/** The gateway lists only the models that a member's request could reach. */
+/** The gateway omits the models that members may not use, but not those whose node is down. */
 async function selectModel({ client }: Session): Promise<HTMLSelectElement> {
   const models = (await client.read('/openai/v1/models'))['data'] as { id: string }[];
   if (models.length === 0)

@@ -9,4 +9,6 @@ export interface ListedRoute {
   readonly obstacles: readonly { readonly rule: string; readonly cause: string; readonly remedy: string }[];
   /** Set if the model is blocked only by the default regions or trust level, which an API request can override. */
   readonly isOverridable?: true;
+  /** Set if the model is blocked: its state once all nodes, upstreams and connections are back. */
+  readonly afterRecovery?: 'routed' | 'overridable' | 'blocked';
 }

@@ -46,6 +46,8 @@ interface Obstacle {
   readonly absent?: readonly string[];
   /** True if the operators chose this state, e.g. by retiring the model. It is a problem only if no other model works. */
   readonly isIntended?: boolean;
+  /** True if the obstacle can end without a change of settings or a decision, e.g. when a node has restarted. */
+  readonly isTemporary?: boolean;
 }
 
 export interface ModelRoute extends ListedRoute {
@@ -90,11 +92,28 @@ export function routeModels(view: ClusterView): ModelRoute[] {
       return { model, state: 'unknown', via, obstacles: [] };
     const distinct = new Map(paths.flatMap(({ obstacles }) => obstacles!).map((one) => [one.cause, one]));
     const obstacles = [...distinct.values()].slice(0, MAX_OBSTACLES);
-    const isOverridable = paths.some((path) =>
-      path.obstacles!.every(({ rule }) => rule === 'region' || rule === 'trust'),
-    );
-    return { model, state: 'blocked', via, obstacles, ...(isOverridable && { isOverridable }) };
+    const isOverridable = paths.some((path) => path.obstacles!.every(canOverride));
+    const afterRecovery = predictRecovery(paths);
+    return {
+      model,
+      state: 'blocked',
+      via,
+      obstacles,
+      afterRecovery,
+      ...(isOverridable && { isOverridable }),
+    };
   });
+}
+
+function canOverride({ rule }: Obstacle): boolean {
+  return rule === 'region' || rule === 'trust';
+}
+
+/** Returns the best state of any path without its temporary obstacles. */
+function predictRecovery(paths: readonly Path[]): NonNullable<ListedRoute['afterRecovery']> {
+  const lasting = paths.map(({ obstacles }) => obstacles!.filter(({ isTemporary }) => isTemporary !== true));
+  if (lasting.some((obstacles) => obstacles.length === 0)) return 'routed';
+  return lasting.some((obstacles) => obstacles.every(canOverride)) ? 'overridable' : 'blocked';
 }
 
 export function describeRoute({ state, via, obstacles, isOverridable }: ListedRoute): string {
@@ -132,7 +151,15 @@ function findPaths(query: Query): Path[] {
   const remedy = indexNodes.length > 0 ? adviseStart(indexNodes) : 'Admit a node with the role `index`.';
   const lookup: Obstacle[] = indexNodes.some(isUp)
     ? []
-    : [{ rule: 'index', cause: 'no index node is up', remedy, absent: idsOf(indexNodes) }];
+    : [
+        {
+          rule: 'index',
+          cause: 'no index node is up',
+          remedy,
+          absent: idsOf(indexNodes),
+          isTemporary: indexNodes.length > 0,
+        },
+      ];
   // Cards do not list published models, so any compute node without a report may have one.
   const isPublished = query.node.models?.registry.channels.has(model) === true;
   const paths: Path[] = [
@@ -169,7 +196,15 @@ function checkProvider(query: Query, member: MemberView): Obstacle[] | null {
   const ban = isPinned ? findPinnedBan(query) : findVersionBan(query);
   if (!isUp(member)) {
     const cause = `${name}, which ${isPinned ? 'provides' : 'may provide'} it, is down`;
-    return [ban ?? { rule: 'provider', cause, remedy: adviseStart([member]), absent: [member.id] }];
+    return [
+      ban ?? {
+        rule: 'provider',
+        cause,
+        remedy: adviseStart([member]),
+        absent: [member.id],
+        isTemporary: true,
+      },
+    ];
   }
   const missingPath = findPathObstacle(query, member);
   if (missingPath !== null) return [ban ?? missingPath];
@@ -187,6 +222,7 @@ function checkProvider(query: Query, member: MemberView): Obstacle[] | null {
     remedy: isPulled
       ? `Run \`watershed model pull\` on ${name}, which shows the progress or the failure. ${REPUBLISH}`
       : askOwner(name),
+    isTemporary: true,
   };
   if (candidate === undefined) return [ban ?? unloaded];
 
@@ -203,7 +239,12 @@ function checkProvider(query: Query, member: MemberView): Obstacle[] | null {
     const remedy = `Raise \`compute.memory\` in the node.yaml of ${name}, and restart it.`;
     found.push({ rule: 'provider', cause: `${name} has too little memory for it`, remedy });
   } else if (rejection() !== outcomes.REJECTED_NONE)
-    found.push({ rule: 'provider', cause: `${name} accepts no new requests`, remedy: askOwner(name) });
+    found.push({
+      rule: 'provider',
+      cause: `${name} accepts no new requests`,
+      remedy: askOwner(name),
+      isTemporary: true,
+    });
 
   const upstream = report.upstreams.find((one) => one.model === model);
   if (upstream === undefined) return found;
@@ -212,7 +253,7 @@ function checkProvider(query: Query, member: MemberView): Obstacle[] | null {
     found.push(outsideRegions(query, `the upstream of ${name}`, upstream.region));
   if (upstream.state === 'down') {
     const remedy = `Start the upstream server. ${askOwner(name)}`;
-    found.push({ rule: 'upstream', cause: `the upstream of ${name} is down`, remedy });
+    found.push({ rule: 'upstream', cause: `the upstream of ${name} is down`, remedy, isTemporary: true });
   }
   return found;
 }
@@ -223,7 +264,7 @@ function findPathObstacle(query: Query, provider: MemberView): Obstacle | null {
   if (provider === gateway) return null;
   const between = (left: MemberView, right: MemberView): Obstacle | null =>
     lacksPath(query, left, right)
-      ? { rule: 'path', cause: describePath(left, right), remedy: advisePath(left, right) }
+      ? { rule: 'path', cause: describePath(left, right), remedy: advisePath(left, right), isTemporary: true }
       : null;
   const lookups = withRole(query, 'index')
     .filter(isUp)
@@ -236,7 +277,8 @@ function checkCrossings(query: Query, peering: PeeringView): Path['obstacles'][]
   const { name, state } = peering;
   if (state !== 'up' && state !== 'unknown') {
     const [cause, remedy, absent = []] = explainPeering(query, peering);
-    return [[{ rule: 'peering', cause, remedy, absent, isIntended: state === 'suspended' }]];
+    const isTemporary = state === 'down' && withRole(query, 'bridge').length > 0;
+    return [[{ rule: 'peering', cause, remedy, absent, isIntended: state === 'suspended', isTemporary }]];
   }
   const remedy = `Ask the operators of ${name} to run \`watershed node status\` and \`watershed settings\`.`;
   const crossings: Path['obstacles'][] = [];
@@ -262,7 +304,7 @@ function checkCrossings(query: Query, peering: PeeringView): Path['obstacles'][]
   }
   return crossings.length > 0
     ? crossings
-    : [[{ rule: 'peering', cause: `${name} does not offer it now`, remedy }]];
+    : [[{ rule: 'peering', cause: `${name} does not offer it now`, remedy, isTemporary: true }]];
 }
 
 /** Checks a gateway or bridge that has sent a report. */
@@ -305,7 +347,16 @@ function explainNoProvider(query: Query, isPublished: boolean): Obstacle {
   const remedy = isPublished
     ? `${REPUBLISH} To retire it, use \`watershed model revoke\`. To serve it from the compute node in DIR, run: watershed model pull ${shellWord(query.model)} --node DIR`
     : `Add it to a compute node's node.yaml, import it with \`watershed cluster peer\`, or delete it from \`models\` on ${query.members[0]!.name}.`;
-  const missing: Obstacle = { rule: 'provider', cause: 'no node or peered cluster provides it', remedy };
+  // A gateway that has restarted may not know the models of a node that is down.
+  const isTemporary = withRole(query, 'compute').some(
+    (member) => !isUp(member) && member.pinned.length === 0,
+  );
+  const missing: Obstacle = {
+    rule: 'provider',
+    cause: 'no node or peered cluster provides it',
+    remedy,
+    isTemporary,
+  };
   // The registry never forgets a model, so a retired one must not remain a problem.
   const ban = findVersionBan(query);
   return ban === null ? missing : { ...ban, isIntended: true };

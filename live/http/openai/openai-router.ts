@@ -81,8 +81,11 @@ export function openAiRouter(live: LiveNode, { user, keys, metrics, open, onErro
     const isPage = request.get('Sec-Fetch-Site') === 'same-origin' && callerOf(request)?.key === undefined;
     // Without a board, the routes do not cover the peerings.
     const routes = isPage || live.board !== null ? await live.listRoutes() : [];
+    // Clients cache this list but retry requests, so an outage must not remove a model.
     const blocked = routes
-      .filter(({ state, isOverridable }) => state === 'blocked' && (isPage || !isOverridable))
+      .filter(
+        ({ afterRecovery }) => afterRecovery === 'blocked' || (isPage && afterRecovery === 'overridable'),
+      )
       .map(({ model }) => model);
     response.json({ object: 'list', data: listModels(live).filter(({ id }) => !blocked.includes(id)) });
   });
