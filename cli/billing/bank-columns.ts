@@ -20,6 +20,17 @@ const HEADERS: Record<Exclude<Role, 'ignore'>, string> = {
   status: 'status,state,info,statut',
 };
 
+/** Names of a column with the payer's account number. A payee's would suggest a list of outgoing payments. */
+const IBAN_NAMES = [
+  'iban',
+  'payer iban',
+  'sender iban',
+  'counterparty iban',
+  'partner iban',
+  'kontonummer/iban',
+  'iban zahlungsbeteiligter',
+];
+
 const DATE_KEYS = new Set(knownNames('date').map(nameKey));
 const AMOUNT_KEYS = new Set(knownNames('amount').map(nameKey));
 /** The roles that only one column can have. */
@@ -58,13 +69,18 @@ export function isHeader(cells: readonly string[]): boolean {
   return keys.some((key) => DATE_KEYS.has(key)) && keys.some((key) => AMOUNT_KEYS.has(key));
 }
 
+/** Throws DataError if the row that was taken for the header is a payment. */
+export function checkHeader(cells: readonly string[], line: number): void {
+  if (cells.every((cell) => parseDay(cell) === null)) return;
+  throw new DataError(
+    line,
+    'this row has a date, so it is not a header; add a line above the first payment that names each column, e.g. Date, Name, Amount and Reference',
+  );
+}
+
 /** Throws DataError if a necessary column is missing or ambiguous. */
 export function findLayout(table: CsvTable, options: ColumnOptions, banks: readonly BankRule[]): Layout {
-  if (table.columns.some((name) => parseDay(name) !== null))
-    throw new DataError(
-      table.headerLine,
-      'this row has a date, so it is not a header; add a header, or identify it with --date-column and --amount-column',
-    );
+  checkHeader(table.columns, table.headerLine);
   const columns = listColumns(table);
   const key = layoutKey(columns.map(({ label }) => label));
   const rule = banks.find((bank) => layoutKey(Object.keys(bank.columns)) === key);
@@ -120,6 +136,9 @@ function assignByName(table: CsvTable, columns: readonly Column[], options: Colu
   for (const column of columns)
     if (column.role === 'currency' && column.values.some((cell) => parseDay(cell) !== null))
       column.role = 'ignore';
+  // One account number says nothing about the direction, but two may.
+  const ibans = matchColumns(table, IBAN_NAMES).map((i) => columns[i]);
+  if (ibans.length === 1 && ibans[0].values.every((cell) => /\d/.test(cell))) ibans[0].role = 'ignore';
 }
 
 function assignByOptions(table: CsvTable, columns: readonly Column[], options: ColumnOptions): void {

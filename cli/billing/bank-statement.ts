@@ -10,7 +10,14 @@ import {
   type Timestamp,
 } from '../../sim/scenario/data/timestamps.ts';
 import { BALANCE, currencyNamed, parseDay, readAmounts } from './bank-cells.ts';
-import { findLayout, isHeader, listHeaderNames, type ColumnOptions, type Layout } from './bank-columns.ts';
+import {
+  checkHeader,
+  findLayout,
+  isHeader,
+  listHeaderNames,
+  type ColumnOptions,
+  type Layout,
+} from './bank-columns.ts';
 import { createMarkerReader, mergeMarkerValues } from './bank-markers.ts';
 import type { BankRule, Role } from './bank-rules.ts';
 
@@ -62,6 +69,8 @@ export function readStatement(
   options: StatementOptions = {},
   banks: readonly BankRule[] = [],
 ): Statement {
+  // The CSV reader would take a single payment for a header, and ask for data.
+  if (!/[\r\n]/.test(csv.trim())) checkHeader(csv.split(/["\t;|,]/), 1);
   const headerNames = listHeaderNames(options, banks);
   const table = readCsv(csv, { headerNames, maxRows: MAX_ROWS, allowsBlankLastName: true });
   if (table.columns.length > MAX_COLUMNS)

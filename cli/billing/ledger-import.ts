@@ -6,12 +6,12 @@ import { MAX_PER_MESSAGE } from '../../core/economy/ledger/state.ts';
 import { formatAmount } from '../../live/client/amount-text.ts';
 import { CallFailed } from '../../live/client/caller.ts';
 import { currencyOf } from '../../live/client/ledger-client.ts';
-import { decodeCsv } from '../../sim/scenario/data/csv.ts';
 import { DataError, quoted } from '../../sim/scenario/data/data-error.ts';
 import { keyFolder, type ClusterOptions } from '../connection/cluster-client.ts';
 import { readInput } from '../terminal/files.ts';
 import { counted, printError, printLine, printNote } from '../terminal/lines.ts';
 import { UsageError } from '../terminal/usage.ts';
+import { decodeStatement } from './bank-formats.ts';
 import { NO_ACCOUNT, RulesFile } from './bank-rules.ts';
 import { readStatement, type Statement, type StatementOptions } from './bank-statement.ts';
 import { draftBankRule, draftPayerRules, readChoices, type ChoiceOptions } from './import-choices.ts';
@@ -128,7 +128,7 @@ function readFile(
     throw new UsageError('the cluster has no tariff yet; enter one with watershed ledger tariff');
   try {
     return readStatement(
-      decodeCsv(readInput(file), file, printNote),
+      decodeStatement(readInput(file), file, printNote),
       currency,
       ledger.wallUs,
       options,

@@ -1,4 +1,5 @@
 import { expect } from 'chai';
+import { decodeStatement } from '../../../cli/billing/bank-formats.ts';
 import { readStatement, type StatementOptions } from '../../../cli/billing/bank-statement.ts';
 import { formatDay } from '../../../cli/billing/import-plan.ts';
 import { isCertain, PayerMatcher } from '../../../cli/billing/payer-matching.ts';
@@ -100,6 +101,42 @@ describe('a bank statement', () => {
     expect(() => read(`${csv}Date,Payee,Paid\n${row}`)).to.throw('other columns');
     expect(() => read(csv, { incoming: ['K'] })).to.throw('--direction-column');
     expect(() => read(csv, { nameColumn: '2', ignoreColumn: 'Name' })).to.throw('keep one');
+  });
+
+  it('is refused with the advice to add a header, and no option, if it has none', () => {
+    const row = '02.03.2026;Ann;5,00\n';
+    for (const csv of [row, `${row}03.03.2026;Bo;6,00`])
+      expect(() => read(csv)).to.throw(/add a line above the first payment[^-]*$/);
+  });
+
+  for (const [format, text] of Object.entries({
+    CAMT: '<?xml version="1.0"?>\n<Document xmlns="urn:iso:std:iso:20022:tech:xsd:camt.053.001.02">',
+    MT940: '\r\n:20:STARTUMSE\r\n:25:10020030/1234567\r\n:61:2603020302CR12,00NTRFNONREF\r\n',
+    OFX: 'OFXHEADER:100\nDATA:OFXSGML\n\n<OFX>',
+    QIF: '!Type:Bank\nD03/02/2026\nT12.00\n^',
+    HTML: '<html><table><tr><td>Date',
+    PDF: '%PDF-1.7\n%âãÏÓ',
+  }))
+    it(`is refused in ${format}, with the advice to export CSV`, () => {
+      const marked = `\uFEFF${text}`;
+      for (const bytes of [Buffer.from(text, 'latin1'), Buffer.from(marked), Buffer.from(marked, 'utf16le')])
+        expect(() => decodeStatement(bytes, 'bank', expect.fail)).to.throw(
+          new RegExp(`${format}.*export.*CSV`),
+        );
+    });
+
+  it('needs no confirming for one IBAN column, unless it has another unknown column', () => {
+    const doubtOf = (header: string, cells: string): string =>
+      readStatement(`Date,Name,Amount,${header}\n2026-03-02,Ann,5,${cells}`, 'EUR', Infinity).layout.doubt;
+    const iban = 'DE02 1203 0000 0000 2020 51';
+    for (const header of ['IBAN', 'Kontonummer/IBAN']) expect(doubtOf(header, iban)).to.equal('');
+    for (const [header, cells] of [
+      ['IBAN,D/K', `${iban},D`],
+      ['IBAN,Payer IBAN', `${iban},${iban}`],
+      ['Payee IBAN', iban],
+      ['IBAN', 'D'],
+    ])
+      expect(doubtOf(header, cells), header).to.contain('not read');
   });
 
   it('needs confirming unless every column with values is understood', () => {
