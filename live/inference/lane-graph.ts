@@ -67,14 +67,17 @@ export async function addLanes(path: string, { nodes, inputs }: GraphParts): Pro
 
 type CopyNode = (inputs: readonly string[], outputs: readonly string[]) => Uint8Array;
 
-/** The inputs are query, key, value, two caches, two lengths, two rotary tables, positions, bias, and then weights. */
-function fitsLanes({ operator, inputs, outputs }: ScannedNode): boolean {
+/** True for fused attention with positions or a bias per row, which a lane cannot supply. */
+export function hasRowInputs({ operator, inputs }: ScannedNode): boolean {
+  // The inputs are query, key, value, two caches, two lengths, two rotary tables, positions, bias, and then weights.
+  return operator === 'GroupQueryAttention' && Boolean(inputs[9] || inputs[10]);
+}
+
+function fitsLanes(node: ScannedNode): boolean {
+  const { operator, inputs, outputs } = node;
   const caches = inputs.slice(3, 5).map((name) => name.replace('past_key_values', 'present'));
   return (
-    operator === 'GroupQueryAttention' &&
-    !inputs[9] &&
-    !inputs[10] &&
-    outputs.slice(1).join() === caches.join()
+    operator === 'GroupQueryAttention' && !hasRowInputs(node) && outputs.slice(1).join() === caches.join()
   );
 }
 

@@ -6,7 +6,7 @@ import { canBatch, trialIds } from './batcher.ts';
 import { findPadding, tryLanguageModel } from './decoder-trials.ts';
 import { BlockDecoder } from './block-decoder.ts';
 import { LaneDecoder } from './lane-decoder.ts';
-import { addLanes } from './lane-graph.ts';
+import { addLanes, hasRowInputs } from './lane-graph.ts';
 import { readEmbeddingConfig, type EmbeddingConfig } from './embedding-config.ts';
 import { IsolatedTokenizer, type TokenizerLimits } from './isolated-tokenizer.ts';
 import { LanguageModel, PIECE_TOKENS } from './language-model.ts';
@@ -26,6 +26,9 @@ export interface FolderSettings extends SessionSettings {
 const TRIAL_TOKENS = { cpu: 4, gpu: 100 };
 const CACHE_OUTPUT = /^present\.\d+\.(?:key|value)$/;
 const SUPPORTED = 'choose a sentence-embedding model or a decoder-only language model';
+const ROW_INPUTS_NOTE =
+  "Every step copies the KV cache, because the graph's attention takes position_ids or attention_bias. " +
+  "Long contexts are faster with an export from onnxruntime-genai's builder.";
 
 /** A model's files, with its graph as a path or as the bytes from `addLanes`. */
 interface Source {
@@ -59,6 +62,7 @@ export async function loadFolder(
     tolerance,
     notes: [] as string[],
   };
+  if (settings.provider !== 'webgpu' && parts.nodes.some(hasRowInputs)) source.notes.push(ROW_INPUTS_NOTE);
   try {
     // WebGPU keeps the cache on the device instead.
     const graph = settings.provider === 'webgpu' ? null : await addLanes(path, parts);

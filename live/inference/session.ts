@@ -163,16 +163,25 @@ async function readProfile(folder: string): Promise<ProfiledOperator[]> {
 }
 
 /** Returns a note on the operators that run on the CPU. */
-function checkPlacement(operators: readonly ProfiledOperator[], provider: Provider): string[] {
+export function checkPlacement(operators: readonly ProfiledOperator[], provider: Provider): string[] {
   const onCpu = operators.filter((operator) => operator.provider !== PROFILE_NAMES[provider]);
   const heavy = onCpu.filter(({ type }) => HEAVY_OPERATOR.test(type));
   if (heavy.length > 0 || onCpu.length === operators.length)
     throw new UnsupportedModel(
       `provider '${provider}' would leave its main work to the CPU (${countTypes(heavy.length > 0 ? heavy : onCpu)}); ` +
-        'use another export of the model, such as the unquantised one, or the cpu provider',
+        `use ${adviseExport(heavy, provider)}, or the cpu provider`,
     );
   if (onCpu.length === 0) return [];
   return [`${onCpu.length} of ${operators.length} operators run on the CPU: ${countTypes(onCpu)}.`];
+}
+
+function adviseExport(onCpu: readonly ProfiledOperator[], provider: Provider): string {
+  // CUDA has no float32 kernel for this operator, so an unquantised export would fail too.
+  if (provider === 'cuda' && onCpu.some(({ type, isHalf }) => type === 'GroupQueryAttention' && !isHalf))
+    return "an fp16 or q4f16 export of the model, one made by onnxruntime-genai's builder with `-e cuda`";
+  return onCpu.some(({ type }) => QUANTISED_OPERATOR.test(type))
+    ? `an unquantised export of the model${provider === 'cuda' ? ' in fp16' : ''}`
+    : 'another export of the model';
 }
 
 function countTypes(operators: readonly ProfiledOperator[]): string {

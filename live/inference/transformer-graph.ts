@@ -48,6 +48,8 @@ const FEEDS: Readonly<Record<string, Feed>> = {
 };
 
 const CACHE_INPUT = /^past_key_values\.\d+\.(?:key|value)$/;
+/** The state of convolutional and state-space layers, e.g. in LFM2, hybrid Granite and Qwen3.5. */
+const RECURRENT_INPUT = /^past.*(conv|ssm|recurrent)/;
 
 export class TransformerGraph {
   readonly session: InferenceSession;
@@ -63,6 +65,13 @@ export class TransformerGraph {
     const unknown = inputs
       .map(({ name }) => name)
       .filter((name) => !Object.hasOwn(FEEDS, name) && !CACHE_INPUT.test(name));
+    const recurrent = unknown.find((name) => RECURRENT_INPUT.test(name));
+    if (recurrent !== undefined)
+      throw new UnsupportedModel(
+        `the model has recurrent layers (input ${recurrent}), which are not supported in any export; ` +
+          'serve it with Ollama, llama.cpp or vLLM, and add that server as an upstream (docs/guides/upstreams.md)',
+        'MODEL_SIGNATURE',
+      );
     if (unknown.length > 0 || !session.inputNames.includes('input_ids'))
       throw new UnsupportedModel(
         `the graph has ${unknown.length > 0 ? `unknown inputs (${unknown.slice(0, 4).join(', ')})` : 'no input_ids'}; ` +

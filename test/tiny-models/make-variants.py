@@ -36,7 +36,7 @@ class Builder:
         return self("Constant", value=numpy_helper.from_array(array))
 
 
-def llama(op, ids, past, quantises=False):
+def llama(op, ids, past, quantises=False, bias=None):
     """The decoder with fused attention, as onnxruntime's model builder writes it. Returns the logits and the cache."""
     one = op.constant(np.array([1]))
     last = op("Cast", op("Sub", op("ReduceSum", "attention_mask", one), one), to=T.INT32)
@@ -59,6 +59,7 @@ def llama(op, ids, past, quantises=False):
             *(project(h, f"{at}/self_attn/{part}_proj") for part in "qkv"),
             *past[2 * layer : 2 * layer + 2],
             *[last, total, "cos", "sin"],
+            *([] if bias is None else ["", bias]),
             outputs=3,
             domain="com.microsoft",
             num_heads=4,
@@ -113,6 +114,13 @@ def make_decoders():
     results = llama(op, "input_ids", [op("Cast", name, to=T.FLOAT) for name in past])
     save_decoder("half", op, [op("Cast", name, to=T.FLOAT16) for name in results], kind=T.FLOAT16)
 
+    # Some exports give the attention a bias, here of zeros in the shape [batch, 1, tokens, total].
+    op = Builder("n")
+    queries = op("Unsqueeze", "input_ids", op.constant(np.array([1, 3])))
+    keys = op("Unsqueeze", "attention_mask", op.constant(np.array([1, 2])))
+    zeros = op("ConstantOfShape", op("Shape", op("Mul", queries, keys)))
+    save_decoder("biased", op, llama(op, "input_ids", past, bias=zeros))
+
     # As in int8 exports, all tokens of a run share one scale.
     op = Builder("n")
     save_decoder("quantised", op, llama(op, "input_ids", past, quantises=True))
@@ -137,6 +145,7 @@ def make_stubs():
     for name, inputs, output in [
         ("no-cache", ["input_ids"], "logits"),
         ("unknown-input", ["input_ids", "pixel_values"], "logits"),
+        ("recurrent", ["input_ids", "past_conv.0"], "logits"),
         ("unknown-output", ["input_ids"], "scores"),
         ("pooled", ["input_ids"], "sentence_embedding"),
     ]:

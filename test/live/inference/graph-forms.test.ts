@@ -29,6 +29,15 @@ describe('forms of exported graphs', () => {
     });
   }
 
+  it('runs attention with a bias, and notes that this is slower', async () => {
+    const path = variant(TINY_CHAT, { 'onnx/model.onnx': graphVariant('biased') });
+    await accelerator.load({ name: 'biased', path });
+    const [expected] = EXPECTED_CHAT.chat;
+    const result = await generate(accelerator, 'biased', chat(expected.messages), { maxTokens: 32 });
+    expect(result).to.include(resultOf(expected));
+    expect(accelerator.describe('biased').notes.join()).to.match(/copies the KV cache.*attention_bias/);
+  });
+
   it("does not pass on onnxruntime's message when a run fails", async () => {
     // This graph has rotary tables for fewer positions than config.json claims.
     const path = variant(TINY_CHAT, { 'onnx/model.onnx': graphVariant('fused') });
@@ -64,6 +73,7 @@ describe('forms of exported graphs', () => {
     ],
     ['a classifier', TINY_EMBED, classifier, /SequenceClassification head.*commands for embedding models/],
     ['an unknown input', TINY_CHAT, graph('unknown-input'), /unknown inputs \(pixel_values\).*optimum-cli/],
+    ['recurrent layers', TINY_CHAT, graph('recurrent'), /recurrent layers \(input past_conv\.0\).*upstream/],
     ['an unknown output', TINY_EMBED, graph('unknown-output'), /no last_hidden_state.*scores.*models.md/],
     ['no KV cache', TINY_CHAT, graph('no-cache'), /no KV cache.*text-generation-with-past/],
     ['missing weights', TINY_CHAT, { 'onnx/model.onnx_data': null }, /model\.onnx_data/],
