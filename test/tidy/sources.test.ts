@@ -28,6 +28,24 @@ describe('the repository', () => {
     expect(lock.version).to.equal(VERSION);
   });
 
+  it('pins the packages that decide digests, replay tokens and model outputs to the tested versions', () => {
+    type Versions = Record<string, string>;
+    const manifest = JSON.parse(read('package.json')) as Record<string, Versions>;
+    const { packages } = JSON.parse(read('package-lock.json')) as { packages: Record<string, Versions> };
+    const wanted = { ...manifest['dependencies'], ...manifest['optionalDependencies'] };
+    // pure-rand is the generator of fast-check, and graphology finds the routes between regions.
+    const pinned = [
+      'seedrandom',
+      'fast-check',
+      'pure-rand',
+      'graphology',
+      'graphology-shortest-path',
+      'onnxruntime-node',
+    ];
+    for (const name of pinned)
+      expect(wanted[name], name).to.equal(packages[`node_modules/${name}`]['version']);
+  });
+
   it('names its files and folders in kebab-case', () => {
     const code = [...sources, ...tests].filter(isCode);
     expect(code.length).to.be.greaterThan(80);
