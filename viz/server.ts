@@ -3,6 +3,7 @@ import express, { type NextFunction, type Request, type RequestHandler, type Res
 import { createServer, type IncomingMessage, type Server } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { hostname } from 'node:os';
+import { extname } from 'node:path';
 import { Readable } from 'node:stream';
 import { pipeline } from 'node:stream/promises';
 import { createGzip } from 'node:zlib';
@@ -16,7 +17,7 @@ import type { RunView } from './data/run-view.ts';
 import { sequencesOf } from './data/sequence/jobs.ts';
 import { NotFound, rowOf, ViewError, type RequestRow, type View } from './data/view.ts';
 import { answerQuery, isFrameStream } from './queries.ts';
-import { findPageFolder } from './page-folder.ts';
+import { findPageFolder, loadLivePage } from './page-folder.ts';
 import { allowReruns } from './rerun.ts';
 
 export interface ViewOptions {
@@ -72,7 +73,7 @@ export async function serveView(options: ViewOptions): Promise<ServedView> {
     if (one === undefined) next();
     else void one.router(request, response, next);
   });
-  router.use(routerOf(view, pageFolder, page));
+  router.use(routerOf(view, serveFolder(pageFolder, page)));
   const server = createServer(createApp(hostGuard(names), router));
   const sockets = new SocketServer(server, {
     serveClient: false,
@@ -97,7 +98,7 @@ export async function serveView(options: ViewOptions): Promise<ServedView> {
     addRun: async (name, folder) => {
       const opened = allowReruns(await openRun(folder));
       if (added.has(name)) await opened.close();
-      else added.set(name, { view: opened, router: routerOf(opened, pageFolder, 'main') });
+      else added.set(name, { view: opened, router: routerOf(opened, serveFolder(pageFolder, 'main')) });
       return `runs/${encodeURIComponent(name)}/`;
     },
     close: async () => {
@@ -127,7 +128,7 @@ export function mountLiveView(
   source: FrameSource,
   isAllowed: (opener: IncomingMessage) => boolean,
 ): MountedView {
-  const pageFolder = findPageFolder('main');
+  const files = loadLivePage();
   // socket.io needs a server to attach to. This one never listens.
   const sockets = new SocketServer(createServer(), {
     serveClient: false,
@@ -143,7 +144,7 @@ export function mountLiveView(
       if (request.path === '/socket.io/') sockets.engine.handleRequest(request as never, response);
       else next();
     },
-    routerOf(new LiveView(source), pageFolder, 'main'),
+    routerOf(new LiveView(source), serveFiles(files)),
   );
   return {
     app,
@@ -224,7 +225,7 @@ function createApp(first: RequestHandler, router: RequestHandler): express.Expre
 }
 
 /** Serves a page, and the API of its run if it has one. */
-function routerOf(view: View | null, pageFolder: string, page: string): express.Router {
+function routerOf(view: View | null, page: RequestHandler): express.Router {
   const router = express.Router();
   if (view !== null)
     router.get('/api/*path', async (request, response) => {
@@ -237,8 +238,21 @@ function routerOf(view: View | null, pageFolder: string, page: string): express.
   router.use('/api', (request, response) => {
     response.status(404).json({ error: `there is no ${request.originalUrl}` });
   });
-  router.use(express.static(pageFolder, { index: page === 'main' ? 'index.html' : `${page}.html` }));
+  router.use(page);
   return router;
+}
+
+function serveFolder(folder: string, page: string): RequestHandler {
+  return express.static(folder, { index: page === 'main' ? 'index.html' : `${page}.html` });
+}
+
+function serveFiles(files: ReadonlyMap<string, Buffer>): RequestHandler {
+  return express.Router().get('/{:name}', (request, response, next) => {
+    const { name = 'index.html' } = request.params;
+    const file = files.get(name);
+    if (file === undefined) next();
+    else response.type(extname(name)).send(file);
+  });
 }
 
 function answerError(error: unknown, _request: Request, response: Response, next: NextFunction): void {

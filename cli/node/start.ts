@@ -2,6 +2,7 @@ import { setFlagsFromString } from 'node:v8';
 import { openStdoutLog } from '../../live/base/log.ts';
 import { describeListenFailure } from '../../live/host/diagnosis.ts';
 import { NodeHost } from '../../live/host/node-host.ts';
+import { preloadPackage } from '../../live/host/preload.ts';
 import { SettingsError } from '../../live/folder/settings.ts';
 import { printError } from '../terminal/lines.ts';
 import type { NodeRuntime } from '../../live/host/runtime.ts';
@@ -18,6 +19,7 @@ export async function start(folder: string, onBooted?: (runtime: NodeRuntime) =>
   // V8 counts the buffers of transfers against the heap's headroom. With its default, a host that moves chunks marks
   // the records of all its pods every few megabytes.
   setFlagsFromString('--heap-growing-percent=100');
+  await preloadPackage();
   const log = openStdoutLog();
   let end: (code: number) => void;
   const ended = new Promise<number>((resolve) => (end = resolve));

@@ -1,6 +1,7 @@
 /** Tells whether a checkout's build matches its source. Nodes and threads start from such a build, which is three times faster. */
 import { createHash } from 'node:crypto';
 import { readdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';
+import { describeReplacement } from './installed-release.ts';
 
 const BUILD = new URL('../../dist/', import.meta.url);
 
@@ -63,8 +64,13 @@ function isBuildFresh(): boolean {
   return (known ??= isFresh(BUILD));
 }
 
-/** Returns the URL of an entry point in `live/`, e.g. `pilot/node-process`. The compiler does not rewrite such URLs. */
+/**
+ * Returns the URL of an entry point in `live/`, e.g. `pilot/node-process`. The compiler does not rewrite such URLs.
+ * Throws if the package has been replaced, because the new thread or process would run another release.
+ */
 export function findProgram(name: string): URL {
+  const replacement = describeReplacement();
+  if (replacement !== null) throw new Error(replacement);
   if (!import.meta.url.endsWith('.ts')) return new URL(`../${name}.js`, import.meta.url);
   return isBuildFresh() ? new URL(`live/${name}.js`, BUILD) : new URL(`../${name}.ts`, import.meta.url);
 }

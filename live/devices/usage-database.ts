@@ -212,9 +212,13 @@ export function decodeRow(key: Buffer, row: Buffer): string {
   return row.toString('latin1', CHECK_BYTES);
 }
 
+/** LMDB is loaded on demand, because most commands never store a usage record. */
+export function loadLmdb(): typeof Lmdb {
+  return createRequire(import.meta.url)('lmdb') as typeof Lmdb;
+}
+
 function openFile(path: string, options: Lmdb.RootDatabaseOptions): Database {
-  // Loaded on demand, because most commands and many nodes never store a usage record.
-  const { open } = createRequire(import.meta.url)('lmdb') as typeof Lmdb;
+  const { open } = loadLmdb();
   // LMDB would create a sparse lock file and map it, which kills the process with SIGBUS on a full disk.
   if (!existsSync(lockOf(path)))
     withReserve(dirname(path), () => writeOnceDurably(lockOf(path), Buffer.alloc(LOCK_BYTES), 0o600));

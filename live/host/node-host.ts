@@ -7,6 +7,7 @@ import type { Logger } from 'pino';
 import { VERSION } from '../../core/node/version.ts';
 import { lockFolder } from '../base/folder-lock.ts';
 import { LiveIds, readIdentity, type Identity } from '../base/identity.ts';
+import { describeReplacement } from '../base/installed-release.ts';
 import { withReserve } from '../devices/reserve.ts';
 import { repairFiles } from '../devices/spare-files.ts';
 import { MetricsListener } from './metrics-listener.ts';
@@ -172,6 +173,9 @@ export class NodeHost implements AdminHost {
     const rebooted = this.opening.then(async () => {
       const { runtime } = this;
       if (!isNeeded() || runtime === null || runtime.live.isDraining || signal.aborted) return;
+      // A boot starts the accelerator's thread from the package's files.
+      const replacement = describeReplacement();
+      if (replacement !== null) return this.log.warn(`${replacement} ${purpose}`);
       this.log.info(`restarting ${purpose}`);
       await this.drain(signal);
       this.runtime = null;

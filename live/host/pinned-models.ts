@@ -7,6 +7,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { isDeepStrictEqual } from 'node:util';
 import type { Logger } from 'pino';
+import { describeReplacement } from '../base/installed-release.ts';
 import { AcceleratorError, type ModelFile } from '../devices/accelerator.ts';
 import { AdminError } from '../folder/admin-socket.ts';
 import { PUBLISHED, REMOTE } from '../folder/settings-schema.ts';
@@ -125,6 +126,8 @@ export class PinnedModels {
       );
     }
     if (entry.isUpdating) throw new AdminError(`${name} is already being updated; see the node's log`);
+    const replacement = describeReplacement();
+    if (replacement !== null) throw new AdminError(`${name} was not updated: ${replacement}`);
     entry.isUpdating = true;
     try {
       const found = await this.find(entry, { resolve: 'newest' });

@@ -21,7 +21,7 @@ import { GatewayUser, type RequestOutcome } from '../http/inference/gateway-user
 import { nameOf, requestIdOf } from '../http/base/http-replies.ts';
 import { createHttp } from '../http/http.ts';
 import { PodRequests } from '../http/pods/pod-requests.ts';
-import { UserListener } from '../http/access/user-listener.ts';
+import { checkUserPort, UserListener } from '../http/access/user-listener.ts';
 import type { LiveConfig } from '../node/config.ts';
 import { LiveConsole } from '../node/console.ts';
 import { LiveNode } from '../node/live-node.ts';
@@ -83,6 +83,8 @@ export class NodeRuntime {
     log: Logger,
     events: RuntimeEvents,
   ): Promise<NodeRuntime> {
+    // Opening the node converts an earlier release's folder, which a start that fails on a port must not do.
+    await checkUserPort(config);
     const live = await LiveNode.open(folder, config, {
       // The core emits no notes before `start`, and by then `runtime` is assigned.
       onNoted: (envelope, wallUs) => runtime.onNoted(envelope, wallUs),

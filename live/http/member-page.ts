@@ -33,31 +33,35 @@ const HEADERS = {
   Vary: 'Accept-Encoding',
 };
 
-type PageFiles = ReadonlyMap<string, { readonly plain: Buffer; readonly gzipped: Buffer }>;
+interface PageFile {
+  readonly plain: Buffer;
+  gzipped?: Buffer;
+}
+
+let loaded: ReadonlyMap<string, PageFile> | null = null;
+
+/** Returns the page's files by name, or null if it is not built. Each process reads them once. */
+export function loadMemberPage(): ReadonlyMap<string, PageFile> | null {
+  if (loaded === null && existsSync(FOLDER))
+    loaded = new Map(
+      readdirSync(FOLDER).map((name) => [name, { plain: readFileSync(new URL(name, FOLDER)) }]),
+    );
+  return loaded;
+}
 
 export function routeMemberPage(app: Express, isGateway: boolean): void {
-  let files: PageFiles | undefined;
   app.get('/member{/:file}', (request, response) => {
     const refuse = (detail: string): void => sendError(response, 404, 'NOT_FOUND', detail);
     if (!isGateway) return refuse('this node is not a gateway; use the address of a gateway');
     if (userPortOf(request)?.config.memberPage !== true)
       return refuse("the member page is off; the gateway's operator can turn it on with users.memberPage");
-    if (files === undefined && !existsSync(FOLDER))
-      return refuse('the member page is not built; run npm run build');
+    const files = loadMemberPage();
+    if (files === null) return refuse('the member page is not built; run npm run build');
     const name = request.params.file ?? 'index.html';
-    const file = (files ??= readFiles()).get(name);
+    const file = files.get(name);
     if (file === undefined) return refuse('the member page has no such file; open /member/');
     response.set(HEADERS).type(extname(name));
     if (request.acceptsEncodings('gzip') === false) response.send(file.plain);
-    else response.set('Content-Encoding', 'gzip').send(file.gzipped);
+    else response.set('Content-Encoding', 'gzip').send((file.gzipped ??= gzipSync(file.plain)));
   });
-}
-
-function readFiles(): PageFiles {
-  return new Map(
-    readdirSync(FOLDER).map((name) => {
-      const plain = readFileSync(new URL(name, FOLDER));
-      return [name, { plain, gzipped: gzipSync(plain) }];
-    }),
-  );
 }

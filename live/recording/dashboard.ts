@@ -1,4 +1,4 @@
-/** Serves the cluster's dashboard to logged-in operators. This module is loaded at the first login. */
+/** Serves the cluster's dashboard to logged-in operators. Only `node start` loads this module before the first login. */
 import type { IncomingMessage } from 'node:http';
 import type { NextFunction, Request, Response, Router } from 'express';
 import { mountLiveView, type MountedView } from '../../viz/server.ts';
@@ -9,6 +9,8 @@ import { ClusterRecorder } from './cluster-recorder.ts';
 import type { Grant } from '../ops/grant.ts';
 import { FRAME_PERIOD_MS } from './live-recorder.ts';
 import { SessionWriter } from './session-writer.ts';
+
+export { loadLivePage } from '../../viz/page-folder.ts';
 
 /** The recording ends this long after the last request from a browser. */
 const IDLE_MS = 15 * 60_000;

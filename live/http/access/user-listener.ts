@@ -2,6 +2,7 @@
  * The user port: the listener for people and operators. It serves the node's routes behind the guard. Under
  * `watershed live` it is anonymous, and also accepts the WebSockets of earlier clients.
  */
+import { once } from 'node:events';
 import {
   createServer as createHttpServer,
   type IncomingMessage,
@@ -9,7 +10,7 @@ import {
   type Server,
 } from 'node:http';
 import { createServer as createHttpsServer, Server as HttpsServer } from 'node:https';
-import { BlockList, isIPv6, type AddressInfo, type Socket } from 'node:net';
+import { BlockList, createServer, isIPv6, type AddressInfo, type Socket } from 'node:net';
 import { hostname } from 'node:os';
 import type { Logger } from 'pino';
 import { isLoopback, type Site } from '../../../formats/host-check.ts';
@@ -44,6 +45,24 @@ export function defaultRegionsOf(live: LiveNode, request: IncomingMessage): read
   return userPortOf(request)?.config.defaultRegions ?? [live.driver.node.config.manifest.region];
 }
 
+/** Rejects as `UserListener.open` does if the port is unavailable, but needs no open node. */
+export async function checkUserPort({ users, launch }: LiveConfig): Promise<void> {
+  if (users === undefined) return;
+  const config = usersSchema.parse(users);
+  const probe = createServer((socket) => socket.destroy());
+  try {
+    await once(probe.listen(config.port, config.host), 'listening');
+  } catch (error) {
+    throw listenFailure(config, (error as NodeJS.ErrnoException).code, launch !== undefined);
+  }
+  await once(probe.close(), 'close');
+}
+
+function listenFailure({ host, port }: UsersConfig, code: string | undefined, isAnonymous: boolean): Error {
+  const remedy = isAnonymous ? 'free that port' : 'change users.host or users.port';
+  return new Error(`cannot listen for users on ${host}:${port} (${code}); ${remedy}`);
+}
+
 export class UserListener {
   /** Null if the port serves plain HTTP. */
   certificate: UserCertificate | null;
@@ -62,11 +81,9 @@ export class UserListener {
     const listener = new UserListener(live, config, certificate, log);
     await new Promise<void>((resolve, reject) => {
       listener.server.on('error', ({ code, message }: NodeJS.ErrnoException) => {
-        const where = `${config.host}:${config.port}`;
         if (listener.server.listening) return log.error({ reason: message }, 'the user port failed');
         listener.close();
-        const remedy = listener.isAnonymous ? 'free that port' : 'change users.host or users.port';
-        reject(new Error(`cannot listen for users on ${where} (${code}); ${remedy}`));
+        reject(listenFailure(config, code, listener.isAnonymous));
       });
       listener.server.listen(config.port, config.host, resolve);
     });

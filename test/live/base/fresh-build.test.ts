@@ -41,6 +41,7 @@ describe('the build that live nodes run', function () {
       'tsconfig.build.json',
       'cli/watershed.js',
       'dist/live/base/fresh-build.js',
+      'dist/live/base/installed-release.js',
     ])
       cpSync(join(ROOT, file), join(home, file));
     for (const name of ['dist/bundle', 'page']) mkdirSync(join(home, name));

@@ -503,6 +503,7 @@ describe('live accelerator', () => {
         'devices/ngram-runner',
         'devices/provider-probe',
         'base/fresh-build',
+        'base/installed-release',
         'base/no-telemetry',
         ...readdirSync(new URL('inference', SOURCE_URL)).map((file) => `inference/${basename(file, '.ts')}`),
       ]) {

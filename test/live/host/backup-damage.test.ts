@@ -109,6 +109,17 @@ describe('a damaged backup', function () {
 
   after(() => removeFolder(folder));
 
+  it('says so once when a backup converts the key file of 0.4.0', async () => {
+    use(released);
+    expect((await restore()).code).to.equal(0);
+    const backUp = async (): Promise<string> =>
+      (await run('backup ~/restored ~/next --force --pod-keys ~/keys')).output.replace(/\s+/g, ' ');
+    expect(await backUp()).to.contain('was converted from the format of 0.4.0');
+    expect(await backUp())
+      .to.contain('Updated')
+      .and.not.contain('converted');
+  });
+
   describe('of this release', () => {
     before(async () => {
       use(released);
