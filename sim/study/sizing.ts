@@ -5,7 +5,7 @@ import type { Estimate } from './statistics.ts';
 import { StudyError } from './variant.ts';
 import type { AnalysedVariant } from './variation.ts';
 
-export const DEFAULT_GOAL = 99;
+const DEFAULT_GOAL = 99;
 
 /** The second is used only if the analysis has dropped the first, because both are equal in every run. */
 const SHARES = ['demand within objective, %', 'within objective, %'];
