@@ -29,7 +29,7 @@ export interface RunResult {
 }
 
 /** A tariff for which no price yields the revenue of the tariff in force. */
-export interface MissedRevenue {
+interface MissedRevenue {
   readonly tariff: string;
   /** The monthly revenue of the tariff in force, and that at the closest price. */
   readonly target: number;

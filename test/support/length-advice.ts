@@ -7,7 +7,7 @@ export function lengthWarningsIn(warnings: readonly string[] = []): string[] {
   return warnings.filter((text) => text.startsWith('the run is too short'));
 }
 
-export function usOf(time: string): number {
+function usOf(time: string): number {
   return parseQuantity(DURATION, time)!;
 }
 

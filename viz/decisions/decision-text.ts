@@ -21,7 +21,7 @@ import {
   type Voter,
 } from './proposal-status.ts';
 import { countFirstPreferences, describeMethod, describeRanking, describeSeats } from './election-text.ts';
-import { describeTie, type SeatCount } from './election-ties.ts';
+import { describeTie } from './election-ties.ts';
 import { listOf } from '../words/lists.ts';
 import { countOf } from '../words/sentences.ts';
 

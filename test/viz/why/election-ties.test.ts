@@ -1,5 +1,6 @@
 import { expect } from 'chai';
-import { describeTie, type SeatCount } from '../../../viz/decisions/election-ties.ts';
+import type { SeatCount } from '../../../sim/record/seat-ties.ts';
+import { describeTie } from '../../../viz/decisions/election-ties.ts';
 
 const TRANSFERABLE = 'single transferable vote';
 
