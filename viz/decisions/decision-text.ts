@@ -6,6 +6,7 @@ import type {
   EntryRecord,
   TallyRecord,
 } from '../../sim/record/decisions.ts';
+import type { SeatCount } from '../../sim/record/seat-ties.ts';
 import { formatClock, formatSpan } from '../words/clock.ts';
 import { describePrices } from '../words/money.ts';
 import { SHARE_NAMES } from '../words/shares.ts';

@@ -11,7 +11,7 @@ export interface Matrix {
 }
 
 /** Keys and values for each token, or for the last `window` tokens. */
-export interface TokenCache {
+interface TokenCache {
   readonly kind: 'tokens';
   readonly heads: number;
   readonly kvHeads: number;
@@ -23,7 +23,7 @@ export interface TokenCache {
 }
 
 /** The state of a linear or recurrent layer, whose size does not depend on the context. */
-export interface StateCache {
+interface StateCache {
   readonly kind: 'state';
   readonly heads: number;
   readonly bytes: number;

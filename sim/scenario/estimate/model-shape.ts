@@ -7,7 +7,7 @@ import { asValues, EstimateError, type ModelConfig } from './model-config.ts';
 import { readLeastBytes } from './quantised-modules.ts';
 import { readGatedDelta, readMamba } from './recurrent.ts';
 
-export interface StoredMatrix extends Matrix {
+interface StoredMatrix extends Matrix {
   /** The bytes per weight that the checkpoint keeps whatever its precision: 2 if unquantised, and 0 for no minimum. */
   readonly leastBytes: number;
 }
