@@ -1,6 +1,7 @@
 /** Tells the user when KV cache memory limited a run. */
 import { percentOf } from '../base/serving-counters.ts';
 import type { World } from '../world/world.ts';
+import { WARNING_OPENINGS } from './warning-kinds.ts';
 
 /** Shorter waits come from rare bursts, and hardly change the results. */
 const MAX_WAIT_PERCENT = 1;
@@ -14,6 +15,6 @@ export function listMemoryWarnings({ scenario, serving }: World): string[] {
   });
   return limited.map(
     ({ name }) =>
-      `memory was a limit in ${name}: requests spent over ${MAX_WAIT_PERCENT}% of their time on its servers waiting for room in the KV cache (see the metric "memory wait"). Add servers, or raise kvCapacity by quantising the model or its cache, or by giving each server more GPUs`,
+      `${WARNING_OPENINGS.memory} in ${name}: requests spent over ${MAX_WAIT_PERCENT}% of their time on its servers waiting for room in the KV cache (see the metric "memory wait"). Add servers, or raise kvCapacity by quantising the model or its cache, or by giving each server more GPUs`,
   );
 }

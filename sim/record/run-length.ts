@@ -9,6 +9,7 @@ import { isTraced } from '../base/trace-rows.ts';
 import { REST_US } from '../scenario/places/workload-context.ts';
 import type { ResolvedScenario } from '../scenario/resolved.ts';
 import type { World } from '../world/world.ts';
+import { WARNING_OPENINGS } from './warning-kinds.ts';
 
 /** The share of the requests that may be cut off, and of the measured time in which the load may still build up. */
 const TOLERATED_SHARE = 0.01;
@@ -39,7 +40,7 @@ export function listLengthWarnings(world: World): string[] {
       : []),
   ];
   return [
-    `the run is too short for answers that take up to about ${formatTime(stepUs)}: ${effects.join('; ')}. ` +
+    `${WARNING_OPENINGS['too-short']} for answers that take up to about ${formatTime(stepUs)}: ${effects.join('; ')}. ` +
       adviseTimes(scenario, stepUs, isLoadLow, isEndEarly),
   ];
 }
