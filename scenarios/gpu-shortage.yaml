@@ -46,6 +46,15 @@ users:
     asks:
       - { model: lifeos/memory-retriever-v1, weight: 3, regions: anywhere }
       - { model: lifeos/sense-maker-v1, weight: 1, minTrust: verified, regions: home }
+  # A burst that must stay in France, and exceeds its remaining capacity.
+  - in: france
+    people: 60
+    rate: 12/s
+    from: 200s
+    until: 202s
+    demand: azure-conversation-2023
+    asks:
+      - { model: lifeos/sense-maker-v1, minTrust: verified, regions: home }
   - in: [germany, us-east]
     people: 20
     rate: 20/min

@@ -31,6 +31,16 @@ users:
     asks:
       - { model: lifeos/memory-retriever-v1, weight: 3 }
       - { model: lifeos/sense-maker-v1, weight: 1, minTrust: verified, regions: [asia-pac] }
+  # Short requests just after the crash below, so that some go to a failed node.
+  - in: australia
+    people: 40
+    rate: 15/s
+    from: 130s
+    until: 133s
+    demand: azure-conversation-2023
+    maxTokens: 10
+    asks:
+      - { model: lifeos/memory-retriever-v1 }
 
 faults:
   - { at: 80s, for: 110s, mustFire: true, wipe: australia/index-1 }

@@ -1,13 +1,13 @@
 # yaml-language-server: $schema=./scenario.schema.json
 # One of US East's two bridges becomes slow but keeps accepting requests. A slow node is harder to handle
 # than a dead one, because callers keep waiting for it. Germany's bridges measure its higher latency and
-# mostly choose the other bridge. After repeated timeouts, a caller's circuit breaker skips it for a while.
+# mostly choose the other bridge. After a timeout, a caller's circuit breaker skips it for a while.
 # Its neighbours repeatedly suspect it, and it refutes each suspicion late.
 
 scenario: slow-bridge
 about: >
   One of two bridges adds seconds of latency for two minutes, and requests shift to the other.
-seed: 3
+seed: 1
 duration: 5min
 include: [regions.yaml, models.yaml, machines.yaml, llm-demand.yaml]
 
@@ -38,6 +38,18 @@ users:
     demand: azure-conversation-2023
     asks:
       - { model: lifeos/memory-retriever-v1 }
+  # Short requests as the delay begins, so that some reach the slow bridge before callers have measured it.
+  - in: germany
+    people: 60
+    rate: 10/s
+    from: 90s
+    until: 93s
+    demand: azure-conversation-2023
+    maxTokens: 10
+    asks:
+      - { model: lifeos/foresight-v1, regions: anywhere }
+
+parameters: { breakerFailures: 1 }
 
 faults:
   - { at: 1.5min, for: 2min, mustFire: true, delay: { isolate: us-east/bridge-1, by: [500ms, 2s, 4s] } }

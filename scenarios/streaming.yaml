@@ -24,9 +24,19 @@ users:
     demand: azure-conversation-2023
     streamed: 90%
     cancelled: 15%
-    invalid: 3%
+    invalid: 8%
     asks:
       - { model: lifeos/memory-retriever-v1, weight: 2 }
+      - { model: lifeos/sense-maker-v1, regions: [eu] }
+  # Streams that are still open when the link is cut.
+  - in: france
+    people: 20
+    rate: 3/s
+    from: 55s
+    until: 1min
+    demand: azure-conversation-2023
+    streamed: 100%
+    asks:
       - { model: lifeos/sense-maker-v1, regions: [eu] }
 
 faults:
@@ -35,6 +45,6 @@ faults:
     cut: { between: [france, germany] }
 
 expect:
-  okAtLeast: 80%
+  okAtLeast: 65% # the invalid requests and the cut streams fail on purpose
   sometimes: [UNKNOWN_OUTCOME, INVALID_REQUEST]
   never: [INTERNAL]

@@ -6,7 +6,7 @@ scenario: two-customers
 about: >
   A cluster limits the neighbour that does not pay, and keeps serving the one that does.
 seed: 1
-duration: 2min
+duration: 150s
 start: settled
 include: [regions.yaml, models.yaml, machines.yaml, llm-demand.yaml]
 
