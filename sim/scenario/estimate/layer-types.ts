@@ -44,9 +44,14 @@ const FULL_ATTENTION_PERIODS = [
 /** Keys that reveal layers whose cost is unknown, and the models in which it is known. */
 const UNSUPPORTED: readonly (readonly [keys: RegExp, feature: string, except?: RegExp])[] = [
   [
-    /mamba|ssm_|^state_size|^linear_(attn|conv)|^conv_L_cache|^lru_width/,
+    /mamba|ssm_|^state_size|^(linear|lightning|kda)_|^conv_L_cache|^lru_width/,
     'recurrent or linear-attention layers of an unknown kind',
     /^(qwen3_(next|5)|nemotron_h$)/,
+  ],
+  [
+    /^(layer_group_size|full_attention_interval|attn_layer_|hybrid_|(mixer|block)_types|layers_block_type)/,
+    'an unknown pattern of layer types',
+    /^(qwen3_(next|5)|nemotron_h$|mimo_v2_flash$)/,
   ],
   [/^(global_head_dim|num_kv_shared_layers|per_layer_config)$/, 'layers of several shapes', /^gemma4/],
   [/^(block_configs|cross_attention_layers)$/, 'layers of several shapes'],
@@ -60,6 +65,8 @@ export function readLayerTypes(config: ModelConfig): LayerType[] {
     if (key !== undefined && !except?.test(config.type)) throw notCovered(`${feature} (${key})`);
   }
   if (config.list('attn_type_list')?.includes(0)) throw notCovered('lightning attention (attn_type_list)');
+  if (/linear|hybrid|rwkv/.test(config.type))
+    throw notCovered(`recurrent or linear-attention layers of an unknown kind (${config.type})`);
   const listed = readListedTypes(config);
   const keys = ['num_hidden_layers', 'n_layer', 'n_layers', 'num_layers'];
   const count = config.count(...keys) ?? listed?.length ?? config.require(...keys);

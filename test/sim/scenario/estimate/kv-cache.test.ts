@@ -143,6 +143,9 @@ describe("the cache rule of a model's layers", () => {
       [{ ...LLAMA, layer_types: 'full_attention' }, 'must be a list'],
       [{ ...LLAMA, layer_types: repeat(32, 'sliding_attention') }, 'no sliding_window'],
       [{ ...LLAMA, compress_ratios: [4] }, 'compressed attention'],
+      [{ ...LLAMA, layer_group_size: 5 }, 'an unknown pattern of layer types (layer_group_size)'],
+      [{ ...LLAMA, full_attention_interval: 4 }, 'an unknown pattern of layer types'],
+      [{ ...LLAMA, model_type: 'bailing_moe_linear' }, 'of an unknown kind (bailing_moe_linear)'],
       [{ ...NEMOTRON_H, hybrid_override_pattern: 'M*X' }, 'the type "X"'],
       [{ ...NEMOTRON_H, hybrid_override_pattern: 'M-' }, 'no layer with attention'],
     ] as const)
