@@ -90,7 +90,8 @@ function explainUsualVote(evidence: Evidence, proposal: ProposalHistory): Phrase
     ? [
         ...describeMethod(entry),
         ...describeFirstPreferences(decisions, proposal, endUs),
-        ...describeTieOf(decisions, proposal, endUs),
+        // The proposal's own page explains how ties are broken.
+        ...describeTieOf(decisions, proposal, endUs).slice(0, 1),
       ]
     : [];
   return [...(counting.length > 1 ? [] : explainCount(proposal, endUs)), ...counting.map((text) => [text])];
