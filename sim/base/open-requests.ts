@@ -28,6 +28,12 @@ export function projectEndUs(request: UserRequest): number | null {
   return firstTokenUs + ((lastPieceUs - firstTokenUs) * (outputTokens - 1)) / (tokens - 1);
 }
 
+/** Returns true if an open stream, at its pace so far, lasts longer than the protocol allows. */
+export function willExceedStreamLimit(request: UserRequest, nowUs: number): boolean {
+  const endUs = Math.max(nowUs, projectEndUs(request) ?? nowUs);
+  return endUs - (request.firstTokenUs ?? nowUs) > MAX_STREAM_US;
+}
+
 /** Returns whether an open request meets its objective. Null if it has none, was cancelled, or it is too early to tell. */
 export function judgeOpenRequest(
   request: UserRequest,
@@ -42,7 +48,7 @@ export function judgeOpenRequest(
   const firstTokenUs = request.firstTokenUs ?? nowUs;
   const steps = request.outputTokens - 1;
   const isLate =
-    endUs - firstTokenUs > MAX_STREAM_US ||
+    willExceedStreamLimit(request, nowUs) ||
     endUs - askedUs > (objective.latencyUs ?? Infinity) ||
     firstTokenUs - askedUs > (objective.firstTokenUs ?? Infinity) ||
     (steps > 0 && (endUs - firstTokenUs) / steps > (objective.perTokenUs ?? Infinity));

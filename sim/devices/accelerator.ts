@@ -17,8 +17,8 @@ import { drawKeyed } from '../engine/seeds.ts';
 import type { World } from '../world/world.ts';
 import type { DeviceAnswer } from './device-answer.ts';
 import { because, type Reason } from '../../core/wording/reason.ts';
-import { longestContextOf } from './cache-rule.ts';
-import { profileOf, ratesOf } from './model-rates.ts';
+import { contextLimitOf } from './context-limit.ts';
+import { ratesOf } from './model-rates.ts';
 
 /** A prompt whose hash starts with this is too long for every model. */
 export const OVERLONG_PROMPT_PREFIX = 'overlong';
@@ -55,14 +55,13 @@ export function isDerived(answer: Ref, prompt: Ref, model: string): boolean {
  */
 export function infer(world: World, machine: Machine, n: number, body: Infer): DeviceAnswer {
   const { model, prompt, contexts, contextTokens } = body;
-  const { contextLimit = Infinity, kvCapacity = Infinity } = machine.spec.accelerator ?? {};
+  const limit = contextLimitOf(machine.spec, model);
   // As on a live node, the prompt must leave room for one token, and the answer ends when the context is full.
-  const roomTokens =
-    Math.min(contextLimit, longestContextOf(profileOf(machine.spec, model)?.cacheLayers, kvCapacity)) -
-    contextTokens;
+  const roomTokens = limit.tokens - contextTokens;
   const generatedTokens = Math.min(outputTokensOf(body), roomTokens);
   const error = failureOf(machine, n);
   if (error !== '') return answer(failed(error), FAILURE_US);
+  if (roomTokens < 1) world.serving.contextLimitHits.onPromptRefused(machine.spec, limit);
   if (roomTokens < 1 || prompt.hash.startsWith(OVERLONG_PROMPT_PREFIX))
     return answer({ ...failed(because('prompt-too-long')), failure: FAILURE_INVALID }, FAILURE_US);
   const rates = ratesOf(world.scenario, model);

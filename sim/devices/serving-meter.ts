@@ -6,6 +6,7 @@ import { isWarmUp, isWithinObjective, timePerToken } from '../base/token-timings
 import type { UserRequest } from '../people/users/user-request.ts';
 import type { Machine } from '../world/machine.ts';
 import type { World } from '../world/world.ts';
+import { ContextLimitHits } from './context-limit.ts';
 
 /** One joule at 1 g/kWh. */
 const MICROGRAMS_PER_JOULE = 1 / 3.6;
@@ -32,6 +33,9 @@ class ClusterMeter {
 /** Accumulates the serving metrics from time 0, in constant time per request and bounded memory. It never affects the run. */
 export class ServingMeter {
   readonly clusters: readonly ClusterMeter[];
+  readonly contextLimitHits: ContextLimitHits;
+  /** True once a stream that was requested after the warm-up has failed at `MAX_STREAM_US`. */
+  hasExpiredStreams = false;
   /** The first start and the last end among the requests and jobs. */
   private fromUs = Infinity;
   private untilUs = 0;
@@ -46,6 +50,7 @@ export class ServingMeter {
     const { clusters, nodes } = world.scenario;
     this.world = world;
     this.clusters = clusters.map(() => new ClusterMeter());
+    this.contextLimitHits = new ContextLimitHits(world);
     this.powered = new Uint8Array(nodes.length);
     this.jobs = new Uint16Array(nodes.length);
     this.blocked = new Uint16Array(nodes.length);
@@ -94,6 +99,8 @@ export class ServingMeter {
       if (isGood === true) meter.warmUp.good++;
       return;
     }
+    this.contextLimitHits.onMeasuredRequest(request);
+    this.hasExpiredStreams ||= isExpiredStream(request);
     if (request.code !== OK || request.firstTokenUs === null) return;
     meter.firstTokenUs.add(request.firstTokenUs - request.askedUs);
     const perTokenUs = timePerToken(request);
@@ -182,6 +189,12 @@ export class ServingMeter {
     counters.micrograms += joules * intensity * MICROGRAMS_PER_JOULE;
     return counters;
   }
+}
+
+/** The accelerator and the gateway both enforce the limit. After its first token, a job has no other timeout. */
+function isExpiredStream({ firstTokenUs, refused }: UserRequest): boolean {
+  const code = refused?.reason?.code;
+  return firstTokenUs !== null && (code === 'model-timed-out' || code === 'stream-too-long');
 }
 
 function addTokens(counters: ServingCounters, { promptTokens, cachedTokens, outputTokens }: JobTokens): void {

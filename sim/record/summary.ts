@@ -19,6 +19,7 @@ import {
 } from '../checks/money.ts';
 import type { Checker, InvariantCount, NamedViolation, Verdict } from '../checks/checker.ts';
 import { listRoutingWarnings } from '../extensions/router.ts';
+import { listLimitWarnings } from './limit-warnings.ts';
 import { listMemoryWarnings } from './memory-warnings.ts';
 import { projectBill } from './projected-bill.ts';
 import type { DebtReport } from '../people/economy/creditors.ts';
@@ -224,6 +225,7 @@ export function summarize(
   const beyondModel = findBeyondModel(world, checker?.invariants ?? []);
   const warnings = [
     ...(beyondModel === undefined ? [] : describeBeyondModel(beyondModel)),
+    ...listLimitWarnings(world),
     ...listLengthWarnings(world),
     ...listEstimateWarnings(scenario),
     ...listMemoryWarnings(world),

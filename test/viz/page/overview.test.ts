@@ -11,6 +11,7 @@ import { buildPage } from '../../../viz/build.ts';
 import { MemoryFrameSource } from '../../../viz/data/frame-source.ts';
 import { serveView, type ServedView } from '../../../viz/server.ts';
 import { podScenario } from '../../sim/support/pod-scenario.ts';
+import { ask, scenarioOf } from '../../sim/support/profile-scenario.ts';
 import { tinyScenario } from '../../sim/support/tiny-scenario.ts';
 import { expectAccessible } from '../support/accessibility.ts';
 import { startBrowser, type TestBrowser } from '../support/browser.ts';
@@ -70,6 +71,15 @@ describe('the opening screen of a run @browser', function () {
     page.locator(`.overview a:text-is("${text}")`).first().click();
   const expectView = (id: string): Promise<unknown> =>
     page.waitForSelector(`${at(`view-${id}`)}[aria-selected="true"]`);
+
+  it("lists the run's warnings", async () => {
+    const path = join(folder, 'warned');
+    const users = [ask(10_000, { streamed: '100%' })];
+    recordRun(path, scenarioOf(users, { duration: '11s', tokens: 1_000 }));
+    await visit(served.url + (await served.addRun('warned', path)));
+    expect(await page.innerText('.overview .is-warning + dd')).to.match(/^The run is too short .* Set /);
+    await expectAccessible(page);
+  });
 
   it('explains a vote that late ballots extended', async () => {
     const text = await open('late-swing', { durationUs: 120_000_000 });

@@ -22,7 +22,9 @@ export async function drawOverview(store: Store, root: HTMLElement): Promise<voi
           ...sentences.flatMap((one) => [element('span', 'sentence', ...drawPhrase(store, one)), ' ']),
         ),
       ]);
-    panel.replaceChildren(element('dl', '', ...items));
+    panel.replaceChildren(
+      element('dl', '', ...items, ...(store.summary?.warnings ?? []).flatMap(drawWarning)),
+    );
     panel.hidden = items.length === 0;
     markLinks();
   };
@@ -42,6 +44,11 @@ export async function drawOverview(store: Store, root: HTMLElement): Promise<voi
     // The views can still show a run that has a damaged file.
     if (!(error instanceof ServerUnreachable)) show([['No overview', [[(error as Error).message]]]]);
   }
+}
+
+function drawWarning(text: string): HTMLElement[] {
+  const sentence = `${text[0].toUpperCase()}${text.slice(1).replace(/\.$/, '')}.`;
+  return [element('dt', 'is-warning', 'Warning'), element('dd', '', sentence)];
 }
 
 export function drawPhrase(store: Store, phrase: Phrase): (string | HTMLElement)[] {

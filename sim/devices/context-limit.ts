@@ -1,0 +1,60 @@
+/** The longest context of one request on a node, and the requests that reached it. */
+import type { UserRequest } from '../people/users/user-request.ts';
+import type { ResolvedNode } from '../scenario/resolved.ts';
+import type { World } from '../world/world.ts';
+import { longestContextOf } from './cache-rule.ts';
+import { profileOf } from './model-rates.ts';
+
+export interface ContextLimit {
+  /** The scenario key that sets the limit. */
+  readonly key: 'contextLimit' | 'kvCapacity';
+  /** The most tokens in a prompt and its answer. */
+  readonly tokens: number;
+}
+
+export interface ContextLimitHit extends ContextLimit {
+  readonly effect: 'answers-cut' | 'prompts-refused';
+  readonly cluster: string;
+}
+
+export function contextLimitOf(node: ResolvedNode, model: string): ContextLimit {
+  const { contextLimit = Infinity, kvCapacity = Infinity } = node.accelerator ?? {};
+  const cacheTokens = longestContextOf(profileOf(node, model)?.cacheLayers, kvCapacity);
+  return cacheTokens < contextLimit
+    ? { key: 'kvCapacity', tokens: cacheTokens }
+    : { key: 'contextLimit', tokens: contextLimit };
+}
+
+/** Records which limits had an effect after the warm-up. It never affects the run. */
+export class ContextLimitHits {
+  private readonly world: World;
+  private readonly hits = new Map<string, ContextLimitHit>();
+
+  constructor(world: World) {
+    this.world = world;
+  }
+
+  /** The order does not depend on the seed. */
+  list(): ContextLimitHit[] {
+    return [...this.hits.keys()].sort().map((id) => this.hits.get(id)!);
+  }
+
+  /** The node reports this, because the user's error does not name the node. */
+  onPromptRefused(node: ResolvedNode, limit: ContextLimit): void {
+    const { nowUs, scenario } = this.world;
+    if (nowUs >= (scenario.warmUpUs ?? -Infinity)) this.add('prompts-refused', node, limit);
+  }
+
+  /** Only a delivered answer counts, because a job may fail or be cancelled before it reaches the limit. */
+  onMeasuredRequest({ answer, outputTokens, want }: UserRequest): void {
+    if (answer === null || answer.generatedTokens >= outputTokens) return;
+    const node = this.world.machines.find(({ peer }) => peer === answer.servedBy)?.spec;
+    if (node === undefined) return;
+    const limit = contextLimitOf(node, want.model);
+    if (want.contextTokens + answer.generatedTokens === limit.tokens) this.add('answers-cut', node, limit);
+  }
+
+  private add(effect: ContextLimitHit['effect'], { cluster }: ResolvedNode, limit: ContextLimit): void {
+    this.hits.set([effect, cluster, limit.key, limit.tokens].join(' '), { effect, cluster, ...limit });
+  }
+}

@@ -1,0 +1,35 @@
+/** Tells the user when requests reached a limit on their length. More servers do not raise these limits. */
+import { MINUTE_US } from '../../core/kernel/time.ts';
+import { MAX_STREAM_US } from '../../core/schema/request-spec.ts';
+import { isCutOff, willExceedStreamLimit } from '../base/open-requests.ts';
+import type { ContextLimit, ContextLimitHit } from '../devices/context-limit.ts';
+import type { World } from '../world/world.ts';
+import { WARNING_OPENINGS } from './warning-kinds.ts';
+
+const REMEDIES: Readonly<Record<ContextLimit['key'], string>> = {
+  contextLimit: 'Raise contextLimit if the model supports a longer context',
+  kvCapacity: 'Raise kvCapacity by quantising the model or its cache, or by giving each server more GPUs',
+};
+
+/** The texts have no measured figures, so that a study can list all its affected variants in one line. */
+export function listLimitWarnings(world: World): string[] {
+  return [...world.serving.contextLimitHits.list().map(describeHit), ...listStreamWarnings(world)];
+}
+
+function describeHit({ effect, cluster, key, tokens }: ContextLimitHit): string {
+  const opening = `${WARNING_OPENINGS[effect]} in ${cluster}: ${key} allows ${tokens.toLocaleString('en')} tokens for a prompt and its answer`;
+  return effect === 'answers-cut'
+    ? `${opening}. Cut answers count as successes and take less time, so the service looks too good. ${REMEDIES[key]}; otherwise shorten the prompts or set maxTokens`
+    : `${opening}. Prompts of that length or more fail with INVALID_REQUEST, and more servers do not help. ${REMEDIES[key]}; otherwise shorten the prompts`;
+}
+
+function listStreamWarnings({ scenario, serving, users, nowUs }: World): string[] {
+  const isExpected = users
+    .openRequests()
+    .some((request) => isCutOff(request, scenario) && willExceedStreamLimit(request, nowUs));
+  if (!serving.hasExpiredStreams && !isExpected) return [];
+  const qualifier = serving.hasExpiredStreams ? '' : ', or would have if the run had continued';
+  return [
+    `${WARNING_OPENINGS['stream-limit']}${qualifier}: the protocol ends a stream with DEADLINE_EXCEEDED ${MAX_STREAM_US / MINUTE_US} minutes after its first token, and no setting changes that. Shorten the answers with maxTokens, or use faster servers. More servers help only if an idle one can finish an answer in that time`,
+  ];
+}
