@@ -119,7 +119,7 @@ function roundUp(us: number, unitUs: number): number {
 }
 
 /** Avoids fractions such as 2.55h. */
-function formatTime(us: number): string {
+export function formatTime(us: number): string {
   if (us % MINUTE_US === 0) return `${us / MINUTE_US}min`;
   return us % SECOND_US === 0 ? `${us / SECOND_US}s` : formatDuration(us);
 }

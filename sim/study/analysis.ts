@@ -119,7 +119,7 @@ export function analyse(
   ];
   const caveats = listCaveats(labels, results, metrics);
   const measures = variants.map((one) => one.measures);
-  const sizing = sizeFleet(labels, measures, { metrics, selected }, goal);
+  const sizing = sizeFleet(labels, results, measures, { metrics, selected }, goal);
   return { metrics, selected, variants, familySize: family.length, warnings, caveats, traces, sizing };
 }
 

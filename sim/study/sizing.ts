@@ -1,14 +1,24 @@
 /** Finds the smallest fleet that meets the latency objective, in a study that varies a number of compute nodes. */
 import { groups } from 'd3-array';
+import { kindOfWarning, type WarningKind } from '../record/warning-kinds.ts';
+import { combineLengthWarnings, type AdvisedTimes } from './length-advice.ts';
 import type { Metric } from './metric.ts';
-import type { Estimate } from './statistics.ts';
+import type { VariantResults } from './results.ts';
+import { ALPHA, type Estimate } from './statistics.ts';
 import { StudyError } from './variant.ts';
-import type { AnalysedVariant } from './variation.ts';
+import { findTraceUse, type AnalysedVariant } from './variation.ts';
 
 const DEFAULT_GOAL = 99;
+/** The normal quantile of a 95 % interval. */
+const Z = 1.96;
 
 /** The second is used only if the analysis has dropped the first, because both are equal in every run. */
 const SHARES = ['demand within objective, %', 'within objective, %'];
+
+/** A reason why an answer is only provisional. */
+export type Doubt = 'answers-cut' | 'too-short' | 'few-requests';
+
+type ShareEstimate = Estimate & { readonly denominator?: number };
 
 export interface Fleet {
   /** The value of the setting that holds the fleet's size. */
@@ -17,8 +27,14 @@ export interface Fleet {
   readonly variant: number;
   /** Whether the mean reaches the goal. Null if no run had a value. */
   readonly meetsGoal: boolean | null;
-  /** False if the confidence interval has values on both sides of the goal, or if fewer than two runs had a value. */
+  /** False if the seeds or the requests are too few to tell on which side of the goal the share is. */
   readonly isClear: boolean;
+  /** The number of measured requests in all runs. With a trace it is that of one run, because all runs share the trace. */
+  readonly requests: number;
+  /** The least number of requests with which this share would show that the goal is met. Null unless it exceeds the goal. */
+  readonly requestsNeeded: number | null;
+  /** The kinds of warning that its runs gave. */
+  readonly warnings: readonly WarningKind[];
 }
 
 export interface SizingAnswer {
@@ -26,8 +42,10 @@ export interface SizingAnswer {
   readonly settings: Readonly<Record<string, string>>;
   /** The smallest size whose mean reaches the goal, or null if none does. */
   readonly smallest: number | null;
-  /** The smallest size whose whole confidence interval reaches the goal, or null if none does. */
+  /** The smallest size that clearly reaches the goal, in runs that were long enough and cut no answers. Null if none does. */
   readonly smallestClear: number | null;
+  /** The reasons to doubt the smallest fleet, or the largest if none reaches the goal. The answer is provisional if it has any. */
+  readonly doubts: readonly Doubt[];
   /** The fleets that were tried, from the smallest to the largest. */
   readonly fleets: readonly Fleet[];
 }
@@ -41,6 +59,8 @@ export interface Sizing {
   readonly goal: number;
   /** One answer for each combination of the other varied settings. */
   readonly answers: readonly SizingAnswer[];
+  /** Times that are long enough for all runs. Present if any run was too short. */
+  readonly advisedTimes?: AdvisedTimes;
 }
 
 interface FleetSetting {
@@ -104,38 +124,77 @@ function chooseShare(metrics: readonly Metric[], selected: readonly Metric[]): M
   return SHARES.map((name) => metrics.find((one) => one.name === name)).find(Boolean);
 }
 
-function judge(estimate: Estimate | null, goal: number): Pick<Fleet, 'meetsGoal' | 'isClear'> {
-  if (estimate === null) return { meetsGoal: null, isClear: false };
-  const { mean, interval, isAlike } = estimate;
-  return {
-    meetsGoal: mean >= goal,
-    isClear: interval === null ? isAlike : interval[0] >= goal || interval[1] < goal,
+/**
+ * Returns the number of requests at which the Wilson interval of `share` just excludes the goal. That interval assumes
+ * independent requests. Misses come in bursts, so this number is necessary, but the seeds must also agree.
+ */
+function countNeededRequests(share: number, goal: number): number | null {
+  if (share <= goal) return null;
+  return Math.ceil((Z ** 2 * goal * (100 - goal)) / (share - goal) ** 2);
+}
+
+function hasEnoughRequests({
+  requests,
+  requestsNeeded,
+}: Pick<Fleet, 'requests' | 'requestsNeeded'>): boolean {
+  return requestsNeeded !== null && requests >= requestsNeeded;
+}
+
+function judge(
+  estimate: ShareEstimate | null,
+  goal: number,
+  isTraced: boolean,
+): Pick<Fleet, 'meetsGoal' | 'isClear' | 'requests' | 'requestsNeeded'> {
+  if (estimate === null) return { meetsGoal: null, isClear: false, requests: 0, requestsNeeded: null };
+  const { mean, interval, isAlike, count, denominator = 0 } = estimate;
+  const sample = {
+    requests: Math.round(isTraced ? denominator / count : denominator),
+    requestsNeeded: countNeededRequests(mean, goal),
   };
+  const doSeedsAgree = interval === null ? isAlike : interval[0] >= goal || interval[1] < goal;
+  if (mean >= goal) return { meetsGoal: true, isClear: doSeedsAgree && hasEnoughRequests(sample), ...sample };
+  // By Markov's inequality, a fleet that meets the goal misses this often with a probability below ALPHA, even in one run.
+  const isFarBelow = ALPHA * (100 - mean) > 100 - goal;
+  return { meetsGoal: false, isClear: doSeedsAgree || isFarBelow, ...sample };
+}
+
+function listDoubts(fleet: Fleet): Doubt[] {
+  // Refused prompts and failed streams count as misses, so they cannot flatter a fleet.
+  const flattering = (['answers-cut', 'too-short'] as const).filter((kind) => fleet.warnings.includes(kind));
+  return fleet.meetsGoal && !hasEnoughRequests(fleet) ? [...flattering, 'few-requests'] : flattering;
 }
 
 /** `measures` has each variant's estimates. Returns undefined without an objective or a varied fleet size. */
 export function sizeFleet(
   variants: readonly AnalysedVariant[],
-  measures: readonly Readonly<Record<string, Estimate | null>>[],
+  results: readonly VariantResults[],
+  measures: readonly Readonly<Record<string, ShareEstimate | null>>[],
   { metrics, selected }: Readonly<Record<'metrics' | 'selected', readonly Metric[]>>,
   goal = DEFAULT_GOAL,
 ): Sizing | undefined {
   const share = chooseShare(metrics, selected);
   const setting = share && findFleetSetting(variants);
   if (share === undefined || setting === undefined) return undefined;
+  const isTraced = findTraceUse(variants) !== undefined;
+  const warnings = results.map((runs) => [...new Set(runs.flatMap((run) => run?.warnings ?? []))]);
   const answers = setting.series.map((indexes): SizingAnswer => {
     const fleets = indexes.map((variant) => ({
       size: Number(variants[variant].settings[setting.path]),
       variant,
-      ...judge(measures[variant][share.name], goal),
+      ...judge(measures[variant][share.name], goal, isTraced),
+      warnings: [...new Set(warnings[variant].flatMap((text) => kindOfWarning(text) ?? []))],
     }));
+    const chosen = fleets.find(({ meetsGoal }) => meetsGoal);
+    const clear = fleets.find((one) => one.meetsGoal && one.isClear && listDoubts(one).length === 0);
     const { settings } = variants[indexes[0]];
     return {
       settings: Object.fromEntries(setting.otherPaths.map((path) => [path, settings[path]])),
-      smallest: fleets.find(({ meetsGoal }) => meetsGoal)?.size ?? null,
-      smallestClear: fleets.find(({ meetsGoal, isClear }) => meetsGoal && isClear)?.size ?? null,
+      smallest: chosen?.size ?? null,
+      smallestClear: clear?.size ?? null,
+      doubts: listDoubts(chosen ?? fleets.at(-1)!),
       fleets,
     };
   });
-  return { setting: setting.path, metric: share.name, goal, answers };
+  const advisedTimes = combineLengthWarnings(warnings.flat())?.times;
+  return { setting: setting.path, metric: share.name, goal, answers, ...(advisedTimes && { advisedTimes }) };
 }

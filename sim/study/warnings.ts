@@ -1,4 +1,6 @@
 /** Summarises the warnings of a study's runs by variant. */
+import { kindOfWarning } from '../record/warning-kinds.ts';
+import { combineLengthWarnings } from './length-advice.ts';
 import type { VariantResults } from './results.ts';
 
 /** A warning that some of a variant's runs gave. */
@@ -40,19 +42,24 @@ interface WarnedVariant {
 const MAX_LINES = 10;
 const MAX_NAMED = 6;
 
-/** Returns a line for each warning, with its variants and the number of their runs. */
+/** Returns a line for each warning, with its variants and the number of their runs. Runs that are too short share one. */
 export function describeWarnings(
   variants: readonly WarnedVariant[],
   nameOf: (i: number) => string,
 ): string[] {
-  const byText = new Map<string, { readonly variant: number; readonly runs: number }[]>();
+  const texts = variants.flatMap(({ warnings = [] }) => warnings.map(({ text }) => text));
+  const tooShort = combineLengthWarnings(texts)?.text;
+  const runsByText = new Map<string, Map<number, number>>();
   for (const [variant, { warnings = [] }] of variants.entries())
-    for (const { text, runs } of warnings) {
-      if (!byText.has(text)) byText.set(text, []);
-      byText.get(text)!.push({ variant, runs });
+    for (const warning of warnings) {
+      const text = kindOfWarning(warning.text) === 'too-short' ? (tooShort ?? warning.text) : warning.text;
+      const runsByVariant = runsByText.get(text) ?? new Map<number, number>();
+      runsByVariant.set(variant, (runsByVariant.get(variant) ?? 0) + warning.runs);
+      runsByText.set(text, runsByVariant);
     }
   const repeats = new Map<string, number>();
-  const lines = [...byText].map(([text, places]) => {
+  const lines = [...runsByText].map(([text, runsByVariant]) => {
+    const places = [...runsByVariant].map(([variant, runs]) => ({ variant, runs }));
     const rank = repeats.get(kindOf(text)) ?? 0;
     repeats.set(kindOf(text), rank + 1);
     if (places.length === variants.length && places.every(({ runs }, i) => runs === variants[i].runs.length))

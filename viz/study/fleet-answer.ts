@@ -5,11 +5,13 @@ import { isObjectiveShare, type Fleet, type Sizing, type SizingAnswer } from '..
 import type { Estimate } from '../../sim/study/statistics.ts';
 import { formatNumber } from '../figures/chart.ts';
 import type { Factor, Headline } from '../figures/study-data.ts';
+import { listRemedies, qualify } from './fleet-doubts.ts';
+import { explainMiss } from './fleet-limits.ts';
 import { labelSettings } from './labels.ts';
 
 const MAX_ANSWERS = 12;
-/** In percentage points. */
-const LEAST_GAIN = 0.1;
+/** A fleet further below the goal is not named as one that may suffice. In percentage points. */
+const MAX_SHORTFALL = 20;
 
 type SizedStudy = StudyReport & { readonly sizing: Sizing };
 
@@ -29,17 +31,23 @@ export function describeSizing(
       answer.smallest === null
         ? `No fleet that was tried meets ${aim}.`
         : `The smallest fleet that meets ${aim} is ${nameFleet(study, answer.smallest)}.`;
-    return { text: opening([lead, ...explainAnswer(study, answer)].join(' ')), answers: [], remarks };
+    return {
+      text: opening([qualify(sizing, lead), ...explainAnswer(study, answer)].join(' ')),
+      answers: [],
+      remarks,
+    };
   }
   const others = factors.filter(({ path }) => path !== sizing.setting);
+  const isMixed = answers.some(({ doubts }) => doubts.length === 0);
   const lines = answers.slice(0, MAX_ANSWERS).map((answer) => {
     const condition = labelSettings(variants[answer.fleets[0].variant], others);
     const result = answer.smallest === null ? 'none' : nameFleet(study, answer.smallest);
-    return [`${condition}: ${result}.`, ...explainAnswer(study, answer)].join(' ');
+    const mark = answer.doubts.length > 0 && isMixed ? ' (provisional)' : '';
+    return [`${condition}: ${result}${mark}.`, ...explainAnswer(study, answer)].join(' ');
   });
   if (answers.length > MAX_ANSWERS)
     remarks.unshift(`These are the first ${MAX_ANSWERS} of ${answers.length} answers. study.json has all.`);
-  return { text: opening(describeRange(study, aim)), answers: lines, remarks };
+  return { text: opening(qualify(sizing, describeRange(study, aim))), answers: lines, remarks };
 }
 
 /** Summarises the answers for all values of the other settings. */
@@ -73,7 +81,10 @@ function explainAnswer(study: SizedStudy, answer: SizingAnswer): string[] {
   const chosen = fleets.find(({ size }) => size === smallest);
   const smaller = fleets.filter(({ size }) => size < (smallest ?? Infinity));
   const best = greatest(smaller.toReversed(), (fleet) => estimateOf(study, fleet)?.mean);
-  const close = smaller.find(({ meetsGoal, isClear }) => meetsGoal === false && !isClear);
+  const close = greatest(
+    smaller.filter((fleet) => isClose(study, fleet)),
+    (fleet) => estimateOf(study, fleet)!.mean,
+  );
   const unmeasured = smaller.filter(({ meetsGoal }) => meetsGoal === null).map(({ size }) => size);
   const doubts = [
     ...(close === undefined
@@ -89,31 +100,34 @@ function explainAnswer(study: SizedStudy, answer: SizingAnswer): string[] {
       ...describeLargerMiss(study, fleets, chosen),
       ...describeWorstPart(study, chosen),
     ];
-  if (best === undefined || best === close) return doubts;
+  if (best === undefined) return doubts;
   return [
-    `The best, ${nameFleet(study, best.size)}, ${describeShare(study, best)}.`,
+    ...(best === close ? [] : [`The best, ${nameFleet(study, best.size)}, ${describeShare(study, best)}.`]),
     ...doubts,
-    ...describePlateau(study, fleets),
+    ...explainMiss(study.variants, fleets, study.sizing.metric),
   ];
 }
 
-/** More nodes cannot help if a single request is too slow. */
-function describePlateau(study: SizedStudy, fleets: readonly Fleet[]): string[] {
-  const [before = NaN, last = NaN] = fleets.slice(-2).map((fleet) => estimateOf(study, fleet)?.mean);
-  if (!(last - before < LEAST_GAIN)) return [];
-  return ['The share is not rising, so check that an idle node can meet the objective.'];
+function isClose(study: SizedStudy, fleet: Fleet): boolean {
+  if (fleet.meetsGoal !== false || fleet.isClear) return false;
+  return estimateOf(study, fleet)!.mean >= study.sizing.goal - MAX_SHORTFALL;
 }
 
-function describeChosen(study: SizedStudy, { smallestClear }: SizingAnswer, chosen: Fleet): string {
+function describeChosen(study: SizedStudy, { smallestClear, doubts }: SizingAnswer, chosen: Fleet): string {
   const share = `It ${describeShare(study, chosen)}`;
   if (chosen.isClear) return `${share}.`;
+  const doubt = doubts.includes('few-requests') ? describeSample(chosen) : 'so it may still miss the goal';
   const safer = smallestClear === null ? '' : ` A fleet of ${smallestClear} clearly meets it.`;
-  return `${share}, so it may still miss the goal.${safer}`;
+  return `${share}, ${doubt}.${safer}`;
+}
+
+function describeSample({ requests, requestsNeeded }: Fleet): string {
+  if (requestsNeeded === null) return 'but no sample can show a goal that leaves no margin';
+  return `but had only ${formatNumber(requests)} of the ${formatNumber(requestsNeeded)} requests needed to show the goal`;
 }
 
 function describeUntried({ size }: Fleet, below: Fleet | undefined): string[] {
-  if (below === undefined)
-    return size === 0 ? [] : [`No smaller fleet was tried${size > 1 ? ', so fewer may suffice' : ''}.`];
+  if (below === undefined) return size > 1 ? ['No smaller fleet was tried, so fewer may suffice.'] : [];
   if (below.size === size - 1) return [];
   return below.size === size - 2
     ? [`A fleet of ${size - 1} was not tried.`]
@@ -161,7 +175,13 @@ function listRemarks(study: SizedStudy): string[] {
   const deciding = study.sizing.answers.flatMap(({ fleets, smallest }) =>
     fleets.filter(({ size }) => size <= (smallest ?? Infinity)),
   );
-  const unclear = deciding.filter(({ isClear }) => !isClear);
+  const unclear = deciding.filter((fleet) =>
+    fleet.meetsGoal === false ? isClose(study, fleet) : !fleet.isClear,
+  );
+  const remedies = listRemedies(study.sizing, study.traces);
+  const goal = `The goal (--goal) applies to the mean of “${study.sizing.metric.replace(/, %$/, '')}”.`;
+  // Narrower intervals are of no use until the doubts are removed.
+  if (remedies.length > 0) return [...remedies, goal];
   const isBounded = unclear.some((fleet) => estimateOf(study, fleet)?.method === 'bounded');
   const isWarned = deciding.some(({ variant }) => (study.variants[variant].warnings ?? []).length > 0);
   const remedy =
@@ -169,7 +189,7 @@ function listRemarks(study: SizedStudy): string[] {
       ? 'To narrow the intervals, replay a longer part of the trace.'
       : `To narrow the intervals, add seeds${isBounded ? ', or use --intervals t if no run can collapse' : ''}.`;
   return [
-    `The goal (--goal) applies to the mean of “${study.sizing.metric.replace(/, %$/, '')}”.`,
+    goal,
     ...(unclear.length === 0 ? [] : [remedy]),
     ...(isWarned ? ['These runs have warnings.'] : []),
   ];

@@ -1,5 +1,7 @@
 import { expect } from 'chai';
 import { analyse, type AnalysisOptions } from '../../../sim/study/analysis.ts';
+import { WARNING_OPENINGS, type WarningKind } from '../../../sim/record/warning-kinds.ts';
+import { describeWarnings } from '../../../sim/study/warnings.ts';
 import { proportion } from '../../../sim/study/metric.ts';
 import { reportStudy } from '../../../sim/study/report.ts';
 import { compactResultOf } from '../../../sim/study/results.ts';
@@ -16,6 +18,12 @@ interface Tried {
   /** That of the group `chat`, under every seed. */
   readonly chat?: number;
   readonly settings?: Record<string, string>;
+  /** The number of requests in each run. */
+  readonly requests?: number;
+  /** The values of other metrics, under every seed. */
+  readonly others?: Record<string, number>;
+  /** The warnings, by seed. */
+  readonly warnings?: readonly string[];
 }
 
 const around = (share: number): number[] => [-0.1, -0.05, 0, 0.05, 0.1].map((noise) => share + noise);
@@ -25,13 +33,17 @@ const fleet = (count: number, share: number, more: Partial<Tried> = {}): Tried =
   ...more,
 });
 
+const perfect = (count: number, more: Partial<Tried> = {}): Tried =>
+  fleet(count, 100, { shares: [100, 100, 100, 100, 100], ...more });
+const warned = (kind: WarningKind): Partial<Tried> => ({ warnings: [`${WARNING_OPENINGS[kind]}: details`] });
+
 function sweep(tried: readonly Tried[], options: AnalysisOptions = {}) {
   const variants = tried.map(({ count, settings }, i) => ({
     name: `${i}`,
     settings: settings ?? { [COUNT]: `${count}` },
     scenario: oneServer({}, { count }),
   }));
-  const results = tried.map(({ shares, chat }) =>
+  const results = tried.map(({ shares, chat, requests = 100_000, others = {}, warnings = [] }) =>
     shares.map((share, seed) =>
       compactResultOf({
         run: 'r',
@@ -39,9 +51,11 @@ function sweep(tried: readonly Tried[], options: AnalysisOptions = {}) {
         digest: '',
         verdict: 'pass',
         reason: '',
+        warnings: warnings.slice(seed, seed + 1),
         measurements: [
           ...(chat === undefined ? [] : [proportion('chat: demand within objective, %', chat, 100)]),
-          proportion('demand within objective, %', share, 100),
+          proportion('demand within objective, %', (share * requests) / 100, requests),
+          ...Object.entries(others).map(([name, value]) => proportion(name, value, 100)),
         ],
       }),
     ),
@@ -54,7 +68,11 @@ function sweep(tried: readonly Tried[], options: AnalysisOptions = {}) {
     answers = [],
     remarks = [],
   } = findHeadline(report, String, findFactors(variants, variants, new Map()));
-  return { sizing: report.sizing, text: [text, ...answers, ...remarks].join(' ').replaceAll('\u00a0', '') };
+  return {
+    sizing: report.sizing,
+    warnings: describeWarnings(report.variants, String),
+    text: [text, ...answers, ...remarks].join(' ').replaceAll('\u00a0', ''),
+  };
 }
 
 describe('a sweep over the size of a fleet', () => {
@@ -73,6 +91,84 @@ describe('a sweep over the size of a fleet', () => {
       .to.match(/^No fleet that was tried meets .* The best, 2 × gpu, reaches 60 %/)
       .and.not.contain('idle node');
     expect(sweep([fleet(1, 60), fleet(2, 60)]).text).to.contain('check that an idle node');
+  });
+
+  it('tells an overloaded fleet from a slow node, although the share is flat in both', () => {
+    const explain = (before: Partial<Tried>, last: Partial<Tried>): string =>
+      sweep([fleet(1, 1, before), fleet(2, 1, last)]).text;
+    const changing = (name: string, from: number, to: number): string =>
+      explain({ others: { [name]: from } }, { others: { [name]: to } });
+    const full = { others: { 'utilisation, %': 95, 'slot occupancy, %': 90 } };
+    const unpowered = { ...warned('memory'), others: { 'GPU hours': 1 } };
+    for (const [text, advice] of [
+      [changing('answered, %', 41, 63), 'overloaded: it answers 63 % of requests, up from 41 %. Try larger'],
+      [explain({}, warned('memory')), 'overloaded: requests wait for KV cache memory'],
+      [explain(full, full), 'overloaded: its slots are full'],
+      [changing('half answered within, s', 30, 20), 'latency still falls'],
+      [explain(unpowered, unpowered), 'never powered on'],
+      [explain({}, warned('prompts-refused')), 'Prompts were refused as too long'],
+      [explain({}, warned('stream-limit')), 'Streams failed at the time limit'],
+      [explain({}, warned('answers-cut')), 'Provisional, because answers were cut short: no fleet'],
+    ])
+      expect(text).to.contain(advice).and.not.contain('idle node');
+    expect(changing('half answered within, s', 30, 29.9)).to.contain('idle node');
+  });
+
+  it('says how many requests it takes to show the goal', () => {
+    const sample = (requests: number, goal = 99) =>
+      sweep([perfect(1, { requests }), perfect(2, { requests })], { goal });
+    const { text, sizing } = sample(8);
+    expect(text)
+      .to.match(/^Provisional, because too few requests were measured: the smallest fleet/)
+      .and.contain('only 40 of the 381 requests needed to show the goal. Measure 10 times as many requests');
+    expect(sizing!.answers[0]).to.deep.include({
+      smallest: 1,
+      smallestClear: null,
+      doubts: ['few-requests'],
+    });
+    expect(sample(80).sizing!.answers[0]).to.deep.include({ smallestClear: 1, doubts: [] });
+    expect(sample(80, 99.9).text).to.contain('Measure 10 times');
+    expect(sample(80, 100).text).to.contain('no sample can show');
+    const withMisses = sweep([fleet(1, 20), fleet(2, 99.3, { requests: 100 })]);
+    expect(withMisses.sizing!.answers[0].doubts).to.deep.equal(['few-requests']);
+  });
+
+  it('says first that the chosen fleet cut its answers, but not that a smaller one did', () => {
+    const { text, sizing } = sweep([perfect(1, warned('answers-cut')), perfect(2)]);
+    expect(text).to.match(/^Provisional, because answers were cut short: the smallest fleet .* is 1 × gpu/);
+    expect(sizing!.answers[0]).to.deep.include({ smallestClear: 2, doubts: ['answers-cut'] });
+    expect(sweep([fleet(1, 20, warned('answers-cut')), perfect(2)]).text).to.match(/^The smallest/);
+  });
+
+  it('says first that the runs were too short, and gives times that cover all of them', () => {
+    const cold = (answer: string, warmUp: string, until: string, duration: string): string =>
+      `the run is too short for answers that take up to about ${answer}: cold. Set "warmUp: ${warmUp}" and "duration: ${duration}", and give the users "until: ${until}"`;
+    const open =
+      'the run is too short for answers that take up to about 30s: open. Set "duration: 27min", and give the users "until: 3min"';
+    const { text, sizing, warnings } = sweep([
+      fleet(1, 20, { warnings: [open, cold('3min', '13min', '31min', '43min')] }),
+      perfect(2, { warnings: [cold('2min', '9min', '21min', '33min')] }),
+    ]);
+    expect(text)
+      .to.match(/^Provisional, because the runs were too short: the smallest fleet/)
+      .and.contain('Sweep again with "warmUp: 13min", "until: 31min" and "duration: 55min".');
+    expect(sizing!.answers[0]).to.deep.include({ smallestClear: null, doubts: ['too-short'] });
+    expect(warnings).to.deep.equal([
+      `0 (2 of 5 runs), 1 (1 of 5 runs): ${cold('3min', '13min', '31min', '55min').replace('cold', 'cold; open')}`,
+    ]);
+  });
+
+  it('says that a fleet may suffice only if it is near the goal, and names the nearest', () => {
+    const single = [4, 8].map((count) => ({ count, shares: [0] }));
+    for (const goal of [90, 99]) expect(sweep(single, { goal }).text).not.to.contain('may suffice');
+    const noisy = [
+      { count: 1, shares: [0, 43, 71] },
+      { count: 2, shares: [50, 100, 100] },
+      { count: 3, shares: [70, 100, 100] },
+    ];
+    const { text, sizing } = sweep([...noisy, perfect(4)]);
+    expect(text).to.contain('A fleet of 3 may suffice: it reaches 90 %');
+    expect(sizing!.answers[0].fleets.map(({ isClear }) => isClear)).to.deep.equal([true, false, false, true]);
   });
 
   it('doubts the fleets whose intervals span the goal', () => {
@@ -96,6 +192,7 @@ describe('a sweep over the size of a fleet', () => {
     expect(sweep([fleet(4, 99.8), fleet(5, 99.8)]).text).to.contain(
       'No smaller fleet was tried, so fewer may suffice.',
     );
+    expect(sweep([perfect(1), perfect(2)]).text).not.to.contain('No smaller fleet');
     expect(sweep([fleet(4, 20), fleet(8, 99.8)]).text).to.contain('Fleets of 5 to 7 were not tried.');
     expect(sweep([{ count: 1, shares: [] }, fleet(2, 99.8)]).text).to.contain('no result for a fleet of 1');
   });

@@ -96,8 +96,8 @@ function emphasiseFirst(text: string): Content[] {
   return [element('strong', '', first), text.slice(first.length)];
 }
 
-/** The list starts open only if it leaves room for the results. */
-function warningsOf({ warnings, notes }: StudyData): HTMLElement[] {
+/** The list starts open only if it leaves room for the results, or explains a provisional or missing fleet. */
+function warningsOf({ warnings, notes, sizing }: StudyData): HTMLElement[] {
   const items = [...warnings.map((warning) => `Warning: ${warning}`), ...notes];
   if (items.length === 0) return [];
   const counts = [
@@ -106,7 +106,9 @@ function warningsOf({ warnings, notes }: StudyData): HTMLElement[] {
   ];
   const summary = element('summary', '', `${counts.join(' and ')} about these results`);
   const details = element('details', 'notes', summary, listOf(items));
-  details.open = items.length <= MAX_OPEN_WARNINGS && matchMedia('(min-width: 601px)').matches;
+  const isCited = sizing?.answers.some(({ smallest, doubts }) => smallest === null || doubts.length > 0);
+  details.open =
+    (isCited === true || items.length <= MAX_OPEN_WARNINGS) && matchMedia('(min-width: 601px)').matches;
   addEventListener('beforeprint', () => (details.open = true));
   return [details];
 }

@@ -1,0 +1,54 @@
+/** States why the answer of a sizing study is only provisional, and how to confirm it. */
+import { max } from 'd3-array';
+import type { StudyReport } from '../../sim/study/report.ts';
+import type { Doubt, Sizing } from '../../sim/study/sizing.ts';
+
+const REASONS: Readonly<Record<Doubt, string>> = {
+  'answers-cut': 'answers were cut short',
+  'too-short': 'the runs were too short',
+  'few-requests': 'too few requests were measured',
+};
+
+const AND = new Intl.ListFormat('en-GB');
+
+function listDoubts({ answers }: Sizing): Doubt[] {
+  const all = Object.keys(REASONS) as Doubt[];
+  return all.filter((doubt) => answers.some(({ doubts }) => doubts.includes(doubt)));
+}
+
+/** Puts the doubts before the answer, in the same sentence. */
+export function qualify(sizing: Sizing, answer: string): string {
+  const reasons = listDoubts(sizing).map((doubt) => REASONS[doubt]);
+  if (reasons.length === 0) return answer;
+  return `Provisional, because ${AND.format(reasons)}: ${answer[0].toLowerCase()}${answer.slice(1)}`;
+}
+
+export function listRemedies(sizing: Sizing, traces: StudyReport['traces']): string[] {
+  const doubts = listDoubts(sizing);
+  const remedies = doubts.includes('answers-cut')
+    ? ['Whole answers may need a larger fleet; see the warning.']
+    : [];
+  // Longer runs also measure more requests.
+  if (doubts.includes('too-short')) remedies.push(adviseLongerRuns(sizing));
+  else if (doubts.includes('few-requests')) remedies.push(adviseMoreRequests(sizing, traces));
+  return remedies;
+}
+
+function adviseLongerRuns({ advisedTimes }: Sizing): string {
+  if (advisedTimes === undefined) return 'Sweep again with longer runs.';
+  const settings = Object.entries(advisedTimes).map(([key, time]) => `"${key}: ${time}"`);
+  return `Sweep again with ${AND.format(settings)}.`;
+}
+
+function adviseMoreRequests({ answers }: Sizing, traces: StudyReport['traces']): string {
+  const samples = answers
+    .filter(({ doubts }) => doubts.includes('few-requests'))
+    .map(({ fleets, smallest }) => fleets.find(({ size }) => size === smallest)!);
+  const factor = max(samples, ({ requests, requestsNeeded }) =>
+    requestsNeeded === null ? undefined : Math.ceil(requestsNeeded / requests),
+  );
+  if (factor === undefined) return 'Choose a lower goal.';
+  const means =
+    traces === undefined ? 'add seeds, or raise "until" and "duration"' : 'replay a longer part of the trace';
+  return `Measure ${factor} times as many requests: ${means}.`;
+}
