@@ -44,7 +44,7 @@ export interface SizingAnswer {
   readonly smallest: number | null;
   /** The smallest size that clearly reaches the goal, in runs that were long enough and cut no answers. Null if none does. */
   readonly smallestClear: number | null;
-  /** The reasons to doubt the smallest fleet, or the largest if none reaches the goal. The answer is provisional if it has any. */
+  /** The reasons why the runs may flatter the smallest fleet, which make the answer provisional. Empty without such a fleet. */
   readonly doubts: readonly Doubt[];
   /** The fleets that were tried, from the smallest to the largest. */
   readonly fleets: readonly Fleet[];
@@ -158,10 +158,11 @@ function judge(
   return { meetsGoal: false, isClear: doSeedsAgree || isFarBelow, ...sample };
 }
 
+/** `fleet` must reach the goal. */
 function listDoubts(fleet: Fleet): Doubt[] {
   // Refused prompts and failed streams count as misses, so they cannot flatter a fleet.
   const flattering = (['answers-cut', 'too-short'] as const).filter((kind) => fleet.warnings.includes(kind));
-  return fleet.meetsGoal && !hasEnoughRequests(fleet) ? [...flattering, 'few-requests'] : flattering;
+  return hasEnoughRequests(fleet) ? flattering : [...flattering, 'few-requests'];
 }
 
 /** `measures` has each variant's estimates. Returns undefined without an objective or a varied fleet size. */
@@ -191,7 +192,7 @@ export function sizeFleet(
       settings: Object.fromEntries(setting.otherPaths.map((path) => [path, settings[path]])),
       smallest: chosen?.size ?? null,
       smallestClear: clear?.size ?? null,
-      doubts: listDoubts(chosen ?? fleets.at(-1)!),
+      doubts: chosen === undefined ? [] : listDoubts(chosen),
       fleets,
     };
   });

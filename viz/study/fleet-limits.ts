@@ -16,6 +16,7 @@ const LATENCIES = ['half answered within, s', 'time to first token p50, s', 'tim
 const CAUSES: readonly (readonly [WarningKind, string])[] = [
   ['prompts-refused', 'Prompts were refused as too long, which more nodes cannot fix; see the warning.'],
   ['stream-limit', 'Streams failed at the time limit; see the warning.'],
+  ['answers-cut', 'Answers were also cut short, so the real load is higher; see the warning.'],
 ];
 
 /** The means of a metric in the second largest fleet and in the largest. A missing one is NaN. */
@@ -41,9 +42,7 @@ export function explainMiss(
         : 'Try larger fleets.';
     return [...causes, `The largest fleet is overloaded: ${signs.join(', and ')}. ${remedy}`];
   }
-  // The opening already starts with cut answers.
-  if (causes.length > 0 || largest.warnings.includes('answers-cut')) return causes;
-  return describePlateau(meansOf, share);
+  return causes.length > 0 ? causes : describePlateau(meansOf, share);
 }
 
 /** The share within the objective stays at 0 while the queues grow, so it cannot show that more nodes help. */

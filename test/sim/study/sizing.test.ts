@@ -108,9 +108,10 @@ describe('a sweep over the size of a fleet', () => {
       [explain(unpowered, unpowered), 'never powered on'],
       [explain({}, warned('prompts-refused')), 'Prompts were refused as too long'],
       [explain({}, warned('stream-limit')), 'Streams failed at the time limit'],
-      [explain({}, warned('answers-cut')), 'Provisional, because answers were cut short: no fleet'],
+      [explain({}, warned('answers-cut')), 'Answers were also cut short'],
     ])
       expect(text).to.contain(advice).and.not.contain('idle node');
+    expect(explain({}, warned('too-short'))).to.match(/^No fleet/);
     expect(changing('half answered within, s', 30, 29.9)).to.contain('idle node');
   });
 
