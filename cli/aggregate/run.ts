@@ -25,6 +25,7 @@ export async function runAggregate(
   options: RunOptions,
 ): Promise<number> {
   if (options.trace === true && refusesAggregate('--trace', scenario)) return USAGE;
+  if (options.verbose === true && refusesAggregate('--verbose', scenario)) return USAGE;
   const { months, monthUs } = scenario.aggregate!;
   const startMs = performance.now();
   const simulation = new AggregateSimulation(scenario);

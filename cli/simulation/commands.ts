@@ -39,6 +39,12 @@ export function addSimulationCommands(program: CliCommand): void {
     .option('--trace', 'write every message to trace.jsonl')
     .option('--json', 'print only the summary, as JSON')
     .option('--quiet', 'print only the verdict and the digest')
+    .addOption(
+      new Option(
+        '--verbose',
+        'also print protocol counters: failure detection, discovery, messages and events',
+      ).conflicts(['json', 'quiet']),
+    )
     .option(
       '--set <path=value>',
       'override a scenario value, e.g. parameters.retries=2 (repeatable)',
@@ -186,7 +192,7 @@ function findConflict(options: StudyOptions): string | null {
   }
   if ('storm' in options)
     return '--random-faults cannot be combined with --seeds; use `watershed fuzz` instead';
-  const single = ['seed', 'until', 'trace', 'quiet'].find((name) => name in options);
+  const single = ['seed', 'until', 'trace', 'quiet', 'verbose'].find((name) => name in options);
   return single === undefined
     ? null
     : `--${single} applies to a single run and cannot be combined with --seeds`;

@@ -1,18 +1,17 @@
 import type { DecisionReport } from '../../sim/checks/decisions.ts';
 import { describeSeats } from '../../viz/decisions/election-text.ts';
 import { describePieces } from '../../sim/base/stream-pieces.ts';
-import type { ResolvedExpectations } from '../../sim/scenario/expect/resolved-expectations.ts';
 import type { ResolvedScenario } from '../../sim/scenario/resolved.ts';
 import type { LineCounts } from '../../sim/record/files.ts';
-import { listCounts } from '../../sim/invariants/aliases.ts';
 import { formatDuration } from '../../formats/units.ts';
-import type { Delays } from '../../sim/checks/detector-accuracy.ts';
-import { alignColumns, clip, counted, formatNumber, wrap } from '../terminal/lines.ts';
+import { alignColumns, clip, counted, formatNumber, wrap, type Say } from '../terminal/lines.ts';
 import { printMoney } from './money-report.ts';
 import { printServing } from './serving-report.ts';
 import { printFinalState, type FinalState } from './outcomes.ts';
 import type { Latencies, Summary } from '../../sim/record/summary.ts';
 import { printMetrics } from './metrics-report.ts';
+import { printProtocolCounters } from './protocol-report.ts';
+import { expectsNothing, printVerdict } from './verdict-report.ts';
 
 export interface SavedSummary extends Summary {
   /** The final state of pods, models and trust. */
@@ -21,10 +20,12 @@ export interface SavedSummary extends Summary {
   readonly written?: LineCounts;
 }
 
+/** Prints the report of `run`: the verdict, then the results, then how the run was made and where it is stored. */
 export function printSummary(
   summary: SavedSummary,
   { about, durationUs, expectations }: Pick<ResolvedScenario, 'about' | 'durationUs' | 'expectations'>,
   path: string,
+  { verbose = false }: { readonly verbose?: boolean } = {},
 ): void {
   const minutes = summary.simulatedUs / 60_000_000;
   const say = (line = ''): void => console.log(line);
@@ -32,10 +33,10 @@ export function printSummary(
   const size = `${counted(summary.nodes, 'node')} in ${counted(summary.clusters, 'cluster')}`;
   say(`${summary.scenario}, seed ${summary.seed}: ${formatNumber(minutes)} simulated minutes, ${size}`);
   say();
-  for (const line of wrap(about, 78)) say(line);
-  say();
+  if (about !== '') for (const line of [...wrap(about, 78), '']) say(line);
   const hasOthers = [summary.pods, summary.agents, summary.decisions].some((one) => one !== undefined);
   const hasRequests = summary.requests.total > 0 || !hasOthers;
+  printVerdict(summary, hasRequests && expectsNothing(expectations), say);
   if (summary.warmUpUs !== undefined)
     say(`Request and serving metrics exclude a warm-up of ${summary.warmUpUs / 1e6} s.\n`);
   if (hasRequests) printRequests(summary, say);
@@ -48,76 +49,36 @@ export function printSummary(
   printServing(summary, say);
   printMetrics(summary, say);
   printFaults(summary, say);
-  printMembership(summary, say);
-  printDiscovery(summary, say);
-  printMessages(summary, say);
-  const rate = `${formatNumber(summary.eventsPerSecond)} per second`;
-  say(`${formatNumber(summary.events)} events in ${(summary.wallMs / 1000).toFixed(1)} s, ${rate}`);
+  printSinglePoints(summary, say);
+  if (verbose) printProtocolCounters(summary, say);
+  printSimplifications(summary, say);
+  const isWhole = summary.simulatedUs >= durationUs;
+  const upTo = isWhole ? '' : `up to ${formatDuration(summary.simulatedUs)}: `;
+  say(`digest   ${summary.digest}   (${upTo}the same on every machine)`);
+  say(`time     ${(summary.wallMs / 1000).toFixed(1)} s`);
+  say(`written  ${path}/`);
+  say(`view     npx watershed view ${path}`);
+  // A long report scrolls its verdict off the screen.
+  if (summary.verdict !== 'pass')
+    say(`\nThe verdict is "${summary.verdict}". The reasons are at the top of this report.`);
+}
+
+function printSinglePoints({ singlePointsOfFailure }: Summary, say: Say): void {
+  if (singlePointsOfFailure.length === 0) return;
+  say('Single points of failure');
+  for (const point of singlePointsOfFailure)
+    wrap(point, 74).forEach((line, i) => say(`  ${i === 0 ? '' : '  '}${line}`));
   say();
-  const isUnasked = summary.verdict === 'pass' && hasRequests && expectsNothing(expectations);
-  say(
-    `verdict  ${summary.verdict}${isUnasked ? '   (no expectations for requests are set; see `expect`)' : ''}`,
-  );
-  say(`checks   ${describeInvariants(summary)}`);
-  if (summary.checks === 'guarantees' && summary.fast === undefined)
-    say('         guarantees only; the internal checks were skipped');
-  for (const line of listViolated(summary)) say(`         ${line}`);
-  for (const reason of summary.reasons.slice(0, MOST_REASONS)) {
-    wrap(reason, 69).forEach((line, i) => say(`       ${i === 0 ? '· ' : '  '}${clip(line, 71)}`));
-  }
-  const omitted = summary.reasons.length - MOST_REASONS;
-  if (omitted > 0) say(`         and ${omitted} more, in summary.json`);
-  for (const warning of summary.warnings ?? [])
-    wrap(warning, 69).forEach((line, i) => say((i === 0 ? 'warning' : '').padEnd(9) + line));
+}
+
+/** Prints the effects of coarse stream pieces and of fast mode. */
+function printSimplifications(summary: Summary, say: Say): void {
   for (const text of describePieces(summary))
     wrap(text, 69).forEach((line, i) => say((i === 0 ? 'pieces' : '').padEnd(9) + line));
   summary.fast?.omits
     .flatMap((omission) => wrap(`omits ${omission}`, 69))
     .forEach((line, i) => say((i === 0 ? 'fast' : '').padEnd(9) + line));
-  summary.singlePointsOfFailure.forEach((point, i) => {
-    wrap(point, 54).forEach((line, j) =>
-      say(`${i + j === 0 ? 'single points of failure' : ''}`.padEnd(26) + line),
-    );
-  });
-  const isWhole = summary.simulatedUs >= durationUs;
-  const upTo = isWhole ? '' : `up to ${formatDuration(summary.simulatedUs)}: `;
-  say(`digest   ${summary.digest}   (${upTo}the same on every machine)`);
-  say(`written  ${path}/`);
-  say(`view     npx watershed view ${path}`);
 }
-
-/** Returns true if the scenario accepts any request outcome except INTERNAL. */
-function expectsNothing({ okAtLeastPpm, levels = [], never, sometimes }: ResolvedExpectations): boolean {
-  return (
-    okAtLeastPpm === 0 && levels.length + sometimes.length === 0 && never.every((one) => one === 'INTERNAL')
-  );
-}
-
-const MOST_REASONS = 5;
-
-/** Says how many invariants were exercised, how often, and which were violated. */
-function describeInvariants({ invariants }: Summary): string {
-  const all = listCounts(invariants);
-  const tested = all.filter(([, { checked }]) => checked > 0);
-  const checks = tested.reduce((sum, [, { checked }]) => sum + checked, 0);
-  const broken = all.filter(([, { violated }]) => violated > 0);
-  const kept = broken.length === 0 ? 'no violations' : `${broken.length} violated`;
-  return clip(
-    `${tested.length} of ${all.length} invariants, checked ${formatNumber(checks)} times; ${kept}`,
-    70,
-  );
-}
-
-function listViolated({ invariants }: Summary): string[] {
-  return Object.entries({ guarantee: 'guarantees', internal: 'internal checks' }).flatMap(([tier, label]) => {
-    const names = listCounts(invariants)
-      .filter(([, count]) => count.tier === tier && count.violated > 0)
-      .map(([name]) => name);
-    return names.length === 0 ? [] : wrap(`${label} violated: ${names.join(', ')}`, 70);
-  });
-}
-
-type Say = (line?: string) => void;
 
 export function printRequests(
   {
@@ -252,92 +213,6 @@ function printFaults({ faults }: Summary, say: Say): void {
     say('  For cutLink, "affected" counts the pairs of regions whose latency changed,');
     say('  plus the messages dropped for lack of a path. It does not count requests.');
   }
-  say();
-}
-
-/** Prints nothing if no node crashed, left or was suspected. */
-function printMembership({ membership }: Summary, say: Say): void {
-  const { suspected, refuted, dead, left, crashes, suspicionMs, deathMs } = membership;
-  const givenUp = dead.rightly + dead['cut-off'] + dead.falsely;
-  if (suspected + givenUp + left + crashes === 0) return;
-  say('Failure detection');
-  if (suspected > 0)
-    say(`  suspected ${formatNumber(suspected)} times, refuted ${formatNumber(refuted)} times`);
-  if (givenUp > 0) {
-    const truths = [
-      [dead.rightly, 'correctly'],
-      [dead['cut-off'], 'partitioned'],
-      [dead.falsely, 'falsely'],
-    ] as const;
-    const parts = truths.flatMap(([count, what]) => (count > 0 ? [`${formatNumber(count)} ${what}`] : []));
-    say(`  declared dead ${formatNumber(givenUp)} times: ${parts.join(', ')}`);
-  }
-  if (left > 0) say(`  graceful leaves observed: ${formatNumber(left)}`);
-  if (crashes > 0) {
-    const found = `${formatNumber(suspicionMs.count)} suspected${spanOf(suspicionMs)}`;
-    const lost = `${formatNumber(deathMs.count)} declared dead${spanOf(deathMs)}`;
-    say(`  ${formatNumber(crashes)} ${crashes === 1 ? 'crash' : 'crashes'}: ${found}, ${lost}`);
-  }
-  say();
-}
-
-/** Formats the range from p50 to p99. */
-function spanOf({ p50, p99 }: Delays): string {
-  if (p50 === null || p99 === null) return '';
-  return p50 === p99 ? ` after ${inSeconds(p50)} s` : ` after ${inSeconds(p50)} – ${inSeconds(p99)} s`;
-}
-
-function inSeconds(ms: number): string {
-  return (ms / 1000).toFixed(1);
-}
-
-function printDiscovery({ discovery, borders }: Summary, say: Say): void {
-  const { joined, removed, quarantined, sessionsUp, sessionsDown, clusters, ejected } = discovery;
-  const lines: string[] = [];
-  const add = (what: string, counts: readonly (readonly [number, string])[]): void => {
-    const parts = counts
-      .filter(([count]) => count > 0)
-      .map(([count, how]) => `${formatNumber(count)} ${how}`);
-    if (parts.length > 0) lines.push(`  ${what.padEnd(12)}${parts.join(', ')}`);
-  };
-  add('directories', [
-    [joined, 'listed'],
-    [removed, 'removed'],
-    [quarantined, 'quarantined'],
-  ]);
-  add('sessions', [
-    [sessionsUp, 'opened'],
-    [sessionsDown, 'closed'],
-    [borders.sessionsUp, 'open at the end'],
-  ]);
-  add('clusters', [[clusters, 'discovered by bridges']]);
-  add('breakers', [[ejected, 'peers temporarily ejected']]);
-  if (lines.length === 0) return;
-  say('Discovery');
-  for (const line of lines) say(line);
-  say();
-}
-
-function printMessages({ messages, dropped, duplicated }: Summary, say: Say): void {
-  const byType = new Map<string, number>();
-  for (const [name, count] of Object.entries(messages)) {
-    const type = name.slice(0, name.indexOf('/'));
-    byType.set(type, (byType.get(type) ?? 0) + count);
-  }
-  say('Messages by type');
-  const parts = [...byType].map(([type, count]) => `${type} ${formatNumber(count)}`);
-  for (let i = 0; i < parts.length; i += 3)
-    say(
-      `  ${parts
-        .slice(i, i + 3)
-        .map((part) => part.padEnd(24))
-        .join(' ')}`.trimEnd(),
-    );
-  const lost = Object.entries(dropped)
-    .filter(([, count]) => count > 0)
-    .map(([fate, count]) => `${formatNumber(count)} ${fate}`);
-  if (duplicated > 0) lost.push(`${formatNumber(duplicated)} duplicated`);
-  if (lost.length > 0) say(`  of these: ${lost.join(', ')}`);
   say();
 }
 

@@ -56,11 +56,13 @@ export async function runOnCores(file: string, jobs: number, options: RunOptions
     const mode = scenario.isFast === true ? ', in fast mode' : '';
     const where = `${counted(size.nodes, 'node')} in ${counted(size.clusters, 'cluster')}`;
     console.log(`\n${name}, seed ${seed}: ${where}, on ${counted(cores, 'core')}${mode}\n`);
+    console.log('verdict  unknown   (a run on several cores has no checks and writes no files)\n');
     if (requests.total > 0) printRequests({ requests }, console.log);
     for (const text of describePieces(reportPieces(scenario))) printLine(text);
-    console.log(`${formatNumber(events)} events in ${(wallMs / 1_000).toFixed(1)} s\n`);
-    console.log('verdict  unknown   (a run on several cores has no checks and writes no files)');
+    if (options.verbose === true)
+      console.log(`${formatNumber(events)} events; the other counters need a run on one core\n`);
     console.log(`digest   ${digest}   (the same on one core)`);
+    console.log(`time     ${(wallMs / 1_000).toFixed(1)} s`);
   }
   return EXIT_CODES.unknown;
 }

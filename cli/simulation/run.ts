@@ -34,6 +34,7 @@ export interface RunOptions extends ModeOptions {
   readonly trace?: boolean;
   readonly json?: boolean;
   readonly quiet?: boolean;
+  readonly verbose?: boolean;
   readonly set?: readonly string[];
 }
 
@@ -158,7 +159,7 @@ function openFolder(
 function report(summary: SavedSummary, scenario: ResolvedScenario, path: string, options: RunOptions): void {
   if (options.json === true) console.log(JSON.stringify(summary));
   else if (options.quiet === true) console.log(`${summary.verdict} ${summary.digest}`);
-  else printSummary(summary, scenario, path);
+  else printSummary(summary, scenario, path, options);
 }
 
 /** How often the simulation yields to update the progress line and handle Ctrl-C. */

@@ -4,6 +4,9 @@ export { quoteForShell } from '../../formats/shell.ts';
 
 export const COLUMNS = 80;
 
+/** Prints one line of a report. */
+export type Say = (line?: string) => void;
+
 /** Wraps text at spaces. A word longer than `width` gets its own line. */
 export function wrap(text: string, width: number): string[] {
   const lines = [''];

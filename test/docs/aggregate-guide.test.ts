@@ -71,6 +71,7 @@ describeLong('the guide to aggregate mode', function () {
       'fuzz blocks.yaml',
       'live blocks.yaml',
       'run blocks.yaml --trace',
+      'run blocks.yaml --verbose',
       'trace runs/blocks-1 1',
       'why runs/blocks-1 node a',
     ])

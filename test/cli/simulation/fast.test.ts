@@ -37,6 +37,7 @@ describe('--fast', function () {
     expect(stderr).to.include('recorded with --fast');
     expect(stdout)
       .to.include(summary.digest)
+      .and.to.match(/^checks .*\n +fast mode skips most invariants$/m)
       .and.to.match(/fast +omits most stream pieces/);
   });
 

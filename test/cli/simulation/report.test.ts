@@ -3,24 +3,28 @@ import { printSummary } from '../../../cli/simulation/report.ts';
 import { printFinalState, type FinalState } from '../../../cli/simulation/outcomes.ts';
 import { loadScenario } from '../../../sim/run/load.ts';
 import { simulate } from '../../../sim/run/simulate.ts';
-import { summarize } from '../../../sim/record/summary.ts';
+import { summarize, type Summary } from '../../../sim/record/summary.ts';
 import { briefQuickstart } from '../../determinism/brief-quickstart.ts';
 import { at, withFaults } from '../../sim/support/faulty-world.ts';
 import type { ResolvedFault, ResolvedScenario } from '../../../sim/scenario/resolved.ts';
 import { itLong } from '../../support/long.ts';
 
-/** The lines that are printed for a run. */
+/** The lines that `run --verbose` prints. */
 function linesOf(...faults: ResolvedFault[]): string[] {
   return linesOfRun(withFaults(...faults));
 }
 
 function linesOfRun(scenario: ResolvedScenario): string[] {
   const { world, checker } = simulate(scenario);
+  return print(summarize(world, 'pass', [], 1, checker), scenario, true);
+}
+
+function print(summary: Summary, scenario: ResolvedScenario, verbose: boolean): string[] {
   const lines: string[] = [];
   const { log } = console;
   console.log = (line = '') => lines.push(String(line));
   try {
-    printSummary(summarize(world, 'pass', [], 1, checker), scenario, 'runs/x');
+    printSummary(summary, scenario, 'runs/x', { verbose });
   } finally {
     console.log = log;
   }
@@ -28,6 +32,30 @@ function linesOfRun(scenario: ResolvedScenario): string[] {
 }
 
 describe('the report of a run', () => {
+  it('opens with the verdict, its reasons and the warnings, and repeats a failure at the end', () => {
+    const scenario = { ...withFaults(), about: '' };
+    const { world, checker } = simulate(scenario);
+    const summary = summarize(world, 'violated', ['too few answers'], 1, checker);
+    const lines = print({ ...summary, warnings: ['the profile is estimated'] }, scenario, false);
+    expect(lines.slice(3).join('\n')).to.match(
+      /^verdict {2}violated\n +· too few answers\nchecks .*\nwarning {2}the profile is estimated\n\nRequests /,
+    );
+    expect(lines.at(-1)).to.include('The verdict is "violated"');
+    expect(print({ ...summary, verdict: 'pass', reasons: [] }, scenario, false).at(-1)).to.match(/^view /);
+  });
+
+  it('prints protocol counters only with --verbose', () => {
+    const scenario = withFaults({ kind: 'crash', ...at(10, 25) });
+    const { world, checker } = simulate(scenario);
+    const summary = summarize(world, 'pass', [], 1, checker);
+    const plain = print(summary, scenario, false).join('\n');
+    const verbose = print(summary, scenario, true).join('\n');
+    for (const counter of [/^Failure detection/m, /^Discovery/m, /^Messages by type/m, /^[\d,]+ events/m]) {
+      expect(plain).not.to.match(counter);
+      expect(verbose).to.match(counter);
+    }
+  });
+
   it('fits failure detection and discovery statistics in 80 columns', () => {
     const lines = linesOf({ kind: 'crash', ...at(10, 25) });
     expect(lines.filter((line) => line.length > 80)).to.deep.equal([]);

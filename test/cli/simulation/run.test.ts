@@ -55,7 +55,7 @@ describe('the command line', function () {
     return run;
   }
   const plain = () => runOnce('--json');
-  const traced = () => runOnce('--trace', '--out', 'here');
+  const traced = () => runOnce('--trace', '--verbose', '--out', 'here');
   const ofSeven = () => runOnce('--json', '--seed', '7');
 
   itLong('run --jobs splits a run across cores, with the same digest and requests but no verdict', () => {
@@ -147,6 +147,10 @@ describe('the command line', function () {
     expect(digestOf(ofSeven())).not.to.equal(digest);
   });
 
+  it('run --verbose prints the protocol counters', () => {
+    expect(traced().stdout).to.match(/^Messages by type\n {2}[A-Z]+ \d/m);
+  });
+
   it('prints no line wider than 80 columns', () => {
     for (const line of traced().stdout.split('\n')) expect([...line].length, line).to.be.at.most(80);
   });
@@ -235,6 +239,12 @@ describe('the command line', function () {
     ['a time without unit', ['run', PILOT, '--until', '20'], /unit/],
     ['an out-of-range port', ['view', '--port', '65536'], /0\s+to\s+65535/],
     ['an out-of-range dashboard port', ['live', PILOT, '--port', '99999'], /0\s+to\s+65535/],
+    ['--verbose with --quiet', ['run', PILOT, '--verbose', '--quiet'], /--verbose[^]*--quiet/],
+    [
+      '--verbose with --seeds',
+      ['run', PILOT, '--verbose', '--seeds', '1..2'],
+      /--verbose applies to a single/,
+    ],
     ['no file', ['run'], /missing required argument/],
     ['an unknown command', ['rum'], /run/],
     ['a missing file', ['run', 'nowhere.yaml'], /nowhere\.yaml/],

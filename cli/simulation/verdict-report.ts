@@ -1,0 +1,60 @@
+import { listCounts } from '../../sim/invariants/aliases.ts';
+import type { Summary } from '../../sim/record/summary.ts';
+import type { ResolvedExpectations } from '../../sim/scenario/expect/resolved-expectations.ts';
+import { clip, formatNumber, wrap, type Say } from '../terminal/lines.ts';
+
+const MOST_REASONS = 5;
+
+/** Prints the verdict, its reasons, the checks behind it and the run's warnings. */
+export function printVerdict(summary: Summary, hasUncheckedRequests: boolean, say: Say): void {
+  const isUnasked = summary.verdict === 'pass' && hasUncheckedRequests;
+  say(
+    `verdict  ${summary.verdict}${isUnasked ? '   (no expectations for requests are set; see `expect`)' : ''}`,
+  );
+  for (const reason of summary.reasons.slice(0, MOST_REASONS)) {
+    wrap(reason, 69).forEach((line, i) => say(`       ${i === 0 ? '· ' : '  '}${clip(line, 71)}`));
+  }
+  const omitted = summary.reasons.length - MOST_REASONS;
+  if (omitted > 0) say(`         and ${omitted} more, in summary.json`);
+  say(`checks   ${describeInvariants(summary)}`);
+  if (summary.fast !== undefined) say('         fast mode skips most invariants');
+  else if (summary.checks === 'guarantees') say('         guarantees only; the internal checks were skipped');
+  for (const line of listViolated(summary)) say(`         ${line}`);
+  for (const warning of summary.warnings ?? [])
+    wrap(warning, 69).forEach((line, i) => say((i === 0 ? 'warning' : '').padEnd(9) + line));
+  say();
+}
+
+/** Returns true if the scenario accepts any request outcome except INTERNAL. */
+export function expectsNothing({
+  okAtLeastPpm,
+  levels = [],
+  never,
+  sometimes,
+}: ResolvedExpectations): boolean {
+  return (
+    okAtLeastPpm === 0 && levels.length + sometimes.length === 0 && never.every((one) => one === 'INTERNAL')
+  );
+}
+
+/** Says how many invariants were exercised, how often, and which were violated. */
+function describeInvariants({ invariants }: Summary): string {
+  const all = listCounts(invariants);
+  const tested = all.filter(([, { checked }]) => checked > 0);
+  const checks = tested.reduce((sum, [, { checked }]) => sum + checked, 0);
+  const broken = all.filter(([, { violated }]) => violated > 0);
+  const kept = broken.length === 0 ? 'no violations' : `${broken.length} violated`;
+  return clip(
+    `${tested.length} of ${all.length} invariants, checked ${formatNumber(checks)} times; ${kept}`,
+    70,
+  );
+}
+
+function listViolated({ invariants }: Summary): string[] {
+  return Object.entries({ guarantee: 'guarantees', internal: 'internal checks' }).flatMap(([tier, label]) => {
+    const names = listCounts(invariants)
+      .filter(([, count]) => count.tier === tier && count.violated > 0)
+      .map(([name]) => name);
+    return names.length === 0 ? [] : wrap(`${label} violated: ${names.join(', ')}`, 70);
+  });
+}
