@@ -7,6 +7,7 @@ import { VERSION } from '../core/node/version.ts';
 import { addAnalysisCommands } from './analysis/commands.ts';
 import { addBillingCommands } from './billing/commands.ts';
 import { addClusterCommands } from './cluster/commands.ts';
+import { useSavedGateways } from './connection/saved-gateway.ts';
 import { addExperimentCommands } from './experiments/commands.ts';
 import { addFederationCommands } from './federation/commands.ts';
 import { addGovernanceCommands } from './governance/commands.ts';
@@ -43,6 +44,7 @@ export function createProgram(): CliCommand {
   addGovernanceCommands(root.commandsGroup('Governance:'));
   addBillingCommands(root.commandsGroup('Billing:'));
   acceptScenarioNames(root);
+  useSavedGateways(root);
   addExtensionOption(root);
   addOutsideDataOption(root);
   return root.commandsGroup('Help:').helpCommand('help [command]', "Show a command's options and examples");

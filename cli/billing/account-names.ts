@@ -1,6 +1,7 @@
 /** The names of accounts, which come from invitations and from `ledger name`. */
 import { MAX_INVITEE_BYTES } from '../../core/economy/ledger/documents.ts';
 import type { Ids, Peer } from '../../core/kernel/peers.ts';
+import { idOfKeyText } from '../../live/base/key-text.ts';
 import { isSameText } from '../../live/client/name-matching.ts';
 import { escapeControls } from '../terminal/lines.ts';
 import { UsageError } from '../terminal/usage.ts';
@@ -63,8 +64,9 @@ export function isIdOf({ ids }: NamedAccounts, word: string, account: Peer): boo
   return word.length >= 4 && ids.idOf(account).startsWith(word.toLowerCase());
 }
 
-/** Finds an account by name or id prefix. With `isNew`, also accepts a full id that has no account. Throws UsageError. */
-export function findSubscriber(accounts: NamedAccounts, word: string, isNew = false): Peer {
+/** Finds an account by name, id prefix or public key. With `isNew`, also accepts a key that has no account. Throws UsageError. */
+export function findSubscriber(accounts: NamedAccounts, typed: string, isNew = false): Peer {
+  const word = idOfKeyText(typed) ?? typed;
   const { ids, names } = accounts;
   const all = [...names.keys()];
   const byId = all.filter((one) => isIdOf(accounts, word, one));
@@ -77,7 +79,7 @@ export function findSubscriber(accounts: NamedAccounts, word: string, isNew = fa
     );
   throw new UsageError(
     isNew
-      ? `${word}: expected a user id of 64 hexadecimal digits, as printed by watershed pod key, or an account's name`
+      ? `${word}: expected a user id of 64 hexadecimal digits, as printed by watershed pod key, or an account's name, or the whole line from watershed cluster key`
       : `${word}: no account has this id or name; watershed ledger accounts lists them`,
   );
 }

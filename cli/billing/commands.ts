@@ -183,7 +183,7 @@ function addLedgerCommands(program: CliCommand): void {
     )
     .action(operatorAction(async () => (await import('./ledger.ts')).enterTariff));
   add('subscribe', "Open, change or close a user's account", UNDO)
-    .argument('<id>', "id that the user's `pod key` prints, or the name of an account")
+    .argument('<id>', "line that the user's `pod key` or `cluster key` prints, or the name of an account")
     .option('--prepaid <tokens>', 'tokens included in the monthly fee (default: unchanged, or 20000)')
     .option('--from <date>', 'start date (default: now)')
     .option('--until <date>', 'end date (default: none)')

@@ -32,6 +32,8 @@ import { entryOf } from '../../live/client/treasurer.ts';
 import { readCount } from '../../formats/numbers.ts';
 import { PREPAID_TOKENS } from '../../sim/scenario/economy/resolve-economy.ts';
 import { decodeText, SAVE_AS_UTF8 } from '../../formats/text-encoding.ts';
+import { idOfKeyText } from '../../live/base/key-text.ts';
+import { printStepsAfterApplicantAccount, printStepsAfterFirstTariff } from '../terminal/next-steps.ts';
 import { findSubscriber } from './account-names.ts';
 import { formatDay, isImported, isNear } from './import-plan.ts';
 import { checkLength, isSameDay, readBankLine, type BankLine, type BankOptions } from './bank-reference.ts';
@@ -95,6 +97,7 @@ export function enterTariff(file: string | undefined, options: TariffOptions): P
     await signAndSubmit(session, treasurer.draft('tariff', { ...prices, fromWallUs, noticeUs }), options);
     if (last !== undefined && fromWallUs !== startOfMonth(parameters, monthOf(parameters, fromWallUs)))
       printLine('The tariff starts within a month, so open accounts pay the old monthly fee for that month.');
+    if (last === undefined && log.archive === null) printStepsAfterFirstTariff();
   });
 }
 
@@ -171,6 +174,7 @@ export function enterSubscription(who: string, options: SubscribeOptions): Promi
     await explainReopening(session, draft);
     const next = known.find((one) => one.fromWallUs > fromWallUs && one.fromWallUs < untilWallUs);
     if (next !== undefined) printLine(describeSuccessor(next, log.wallUs));
+    if (idOfKeyText(who) !== null) printStepsAfterApplicantAccount();
   });
 }
 

@@ -1,8 +1,10 @@
 import { InvalidArgumentError, Option } from 'commander';
 import { parseDuration } from '../../formats/units.ts';
+import { unwrapLine } from '../../live/base/gateway-invitation.ts';
 import {
   FORCE_HELP,
   gatewayOption,
+  gatewayUrl,
   positiveNumber,
   repeatable,
   type CliCommand,
@@ -60,7 +62,12 @@ export function addClusterCommands(program: CliCommand): CliCommand {
       'The private key never leaves the folder.',
     )
     .argument('<dir>', 'folder of the key; created if missing')
-    .examples('cluster key ./my-key')
+    .option(
+      '--save-gateway <url>',
+      'address or invitation of the gateway to use when a command with this key has no other target',
+      gatewayToSave,
+    )
+    .examples('cluster key ./my-key', 'cluster key ./my-key --save-gateway a.example.org:7443')
     .action(action('key'));
 
   withFounding(
@@ -227,6 +234,13 @@ export function addMembershipCommands(node: CliCommand): void {
     .yesOption()
     .examples('node leave ./lyon')
     .action(action('leave'));
+}
+
+/** Validates a value of --gateway, but keeps each invitation whole, with its certificate hash. */
+function gatewayToSave(text: string): string {
+  const line = unwrapLine(text);
+  gatewayUrl(line);
+  return line;
 }
 
 function lifetime(text: string): number {

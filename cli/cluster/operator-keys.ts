@@ -1,17 +1,26 @@
 /** `watershed cluster key`, and the options that name an operator's key. */
+import { existsSync, readFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { fingerprintOf } from '../../core/board/shapes.ts';
+import { writeDurably } from '../../live/base/durable-file.ts';
 import { hasIdentity, openIdentity, readIdentity, type Identity } from '../../live/base/identity.ts';
 import { formatKey, idOfKeyText } from '../../live/base/key-text.ts';
-import { printError } from '../terminal/lines.ts';
+import { GATEWAY_FILE } from '../connection/saved-gateway.ts';
+import { escapeControls, printError } from '../terminal/lines.ts';
 import { UsageError } from '../terminal/usage.ts';
+import { printStepsAfterKey } from '../terminal/next-steps.ts';
 
-export function showKey(folder: string): number {
+export function showKey(folder: string, { saveGateway }: { readonly saveGateway?: string }): number {
   const isNew = !hasIdentity(folder);
   const { id, publicKey } = openIdentity(folder);
   if (isNew)
     printError(`Created a key in ${folder}. Back the folder up, and never share it. Its public part is:`);
   console.log(formatKey(publicKey));
   printError(`Fingerprint: ${fingerprintOf(id)}`);
+  const file = join(folder, GATEWAY_FILE);
+  if (saveGateway !== undefined) writeDurably(file, `${saveGateway}\n`);
+  if (existsSync(file)) printError(`Saved gateway: ${escapeControls(readFileSync(file, 'utf8').trim())}`);
+  if (isNew) printStepsAfterKey(folder);
   return 0;
 }
 

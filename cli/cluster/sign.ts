@@ -24,6 +24,7 @@ import { pendingToJson } from './board-json.ts';
 import { UsageError } from '../terminal/usage.ts';
 import { checkBalance, warnOfUncheckedBalance } from './balance-check.ts';
 import { completeFacts } from './draft-facts.ts';
+import { printStepsAfterAdmission, printStepsAfterCharter } from '../terminal/next-steps.ts';
 
 export interface SignOptions extends AccessOptions, Choices, JsonOption, YesOption {
   readonly export?: string;
@@ -138,10 +139,14 @@ export async function signItems(
       ? { view, faults: batches.flatMap((batch) => view.board.mergeBatch(batch) ?? []).map(explain) }
       : await submitSigned(call, batches, [], ids);
   if (errors.length > 0) throw new ClusterError(`a signature was refused, because ${errors[0]}`);
-  for (const { code, terms } of items) {
+  let hasAdmitted = false;
+  for (const { code, kind, terms } of items) {
     const signed = after.board.batches.get(batchHash(terms, ids))?.endorsements.length ?? 0;
-    printSigned(code, after.board.authority.threshold - signed);
+    const missing = after.board.authority.threshold - signed;
+    printSigned(code, missing);
+    hasAdmitted ||= kind === 'admission' && missing <= 0;
   }
+  if (hasAdmitted && call !== null) printStepsAfterAdmission();
   return after;
 }
 
@@ -165,10 +170,11 @@ async function signDraft(
       `Signed ${code}. ${missing > 0 ? `${counted(missing, 'more seat holder')} must run \`cluster sign\`.` : 'All seat holders have signed.'}`,
     );
   else if (waiting !== undefined) printSigned(code, missing);
-  else
-    printLine(
-      `Signed ${code}. ${terms.charter === null ? 'The entry is in the ledger.' : 'The charter is in force.'}`,
-    );
+  else if (terms.charter === null) printLine(`Signed ${code}. The entry is in the ledger.`);
+  else {
+    printLine(`Signed ${code}. The charter is in force.`);
+    if (authority.operators.length < 3) printStepsAfterCharter();
+  }
   return after;
 }
 

@@ -8,7 +8,7 @@ import { isSameText } from '../../live/client/name-matching.ts';
 import { UsageError } from '../terminal/usage.ts';
 import { isReplacementKey } from './key-replacement.ts';
 
-const admissionsIn = (changes: readonly Change[]): Change[] =>
+export const admissionsIn = (changes: readonly Change[]): Change[] =>
   changes.filter(({ what }) => CHANGES[what] === 'admit-operator');
 
 function openAdmissions(log: DecisionLog): Change[] {

@@ -32,7 +32,8 @@ import { isReplacementKey, withKeyReplacements } from './key-replacement.ts';
 import { findDecision, findProposal } from './find-proposal.ts';
 import { printError, escapeControls, printLine } from '../terminal/lines.ts';
 import { readJsonInput, writeOutput } from '../terminal/files.ts';
-import { checkNewName, checkOperatorChanges, assignedValidators } from './operator-changes.ts';
+import { printStepsAfterVoteToAdmit } from '../terminal/next-steps.ts';
+import { admissionsIn, checkNewName, checkOperatorChanges, assignedValidators } from './operator-changes.ts';
 import { findUnknownLogs, findUnknownNames } from './unknown-names.ts';
 import type { YesOption } from '../terminal/confirm.ts';
 import { UsageError } from '../terminal/usage.ts';
@@ -141,6 +142,8 @@ export function propose(title: string, options: ProposeOptions): Promise<number>
       printLine(`  new rule for ${track.name}: ${describeVotesNeeded(track, chain.electorate.length)}`);
       for (const warning of findShareWarnings(track)) printError(`warning: ${warning}`);
     }
+    for (const { name: applicant, subject } of admissionsIn(given))
+      printLine(`  key of ${escapeControls(applicant)}: ${fingerprintOf(log.ids.idOf(subject!))}`);
     const { lastsUs, probationUs } = trackOf(chain, proposal)!;
     if (changes.some(isReplacementKey))
       printLine(
@@ -262,6 +265,7 @@ export function vote(word: string, typed: string, where: ClusterOptions & YesOpt
     for (const warning of findLateConfirmations(log, name, proposal)) printError(escapeControls(warning));
     warnOfLogDate(log);
     await warnIfStalled({ at, url, log, identity }, 'your vote cannot be counted');
+    if (admissionsIn(proposal.changes).length > 0) printStepsAfterVoteToAdmit();
   });
 }
 
@@ -389,8 +393,8 @@ export async function apply(
   printLine(
     `Application written to ${file}, with ${escapeControls(card.name)} as your validator. Ask ${log.isCouncil ? 'a seat holder' : 'an operator'} to run: watershed propose "Admit ${name}" --admit ${file}${scopeFlagOf(log)}`,
   );
-  if (!log.isCouncil) return 0;
   printLine(`The voters should compare your key's fingerprint: ${fingerprintOf(id)}`);
+  if (!log.isCouncil) return 0;
   const holder = { subject: log.ids.peerOf(id), teller: log.ids.peerOf(card.id) };
   warnOfMissingPeerings(log, [changeOf('cluster', { name, value: 1, ...holder })]);
   return 0;

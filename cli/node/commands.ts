@@ -29,6 +29,8 @@ function withSettings(command: CliCommand, areRequired: boolean): CliCommand {
       '--metrics <host:port>',
       'port for metrics and health checks, or "none" (default: 127.0.0.1:7490)',
     )
+    .option('--certificate <file>', "the user port's PEM certificate and chain (default: self-signed)")
+    .option('--certificate-key <file>', 'the private key of --certificate')
     .option('--member-page', 'serve the web page for members, on a gateway')
     .option(
       '--default-regions <region...>',
@@ -39,8 +41,9 @@ function withSettings(command: CliCommand, areRequired: boolean): CliCommand {
     .option('--memory <size>', 'memory for models (default: 4GB)')
     .option(
       '--model <name=source...>',
-      'a model and its source: a path, hf:OWNER/NAME, built-in, published or remote',
-    );
+      'a model and its source: a path, hf:OWNER/NAME, the base URL of a model server on this machine, built-in, published or remote',
+    )
+    .option('--upstream-model <name>', "the model's name at the server that --model names, e.g. qwen3:8b");
 }
 
 export function addNodeCommands(program: CliCommand): void {

@@ -13,6 +13,7 @@ import { SETTINGS_FILE } from '../../live/folder/settings.ts';
 import type { NodeRuntime } from '../../live/host/runtime.ts';
 import { foundIn, readFounding, type FoundOptions } from '../cluster/found.ts';
 import { readLine } from '../cluster/membership.ts';
+import { printStepsAfterAdmission, printStepsAfterApplication } from '../terminal/next-steps.ts';
 import { escapeControls, printError, printNote } from '../terminal/lines.ts';
 import { UsageError } from '../terminal/usage.ts';
 import { createNode, type InitOptions } from './init.ts';
@@ -101,11 +102,14 @@ function flagsOf(names: readonly string[]): string {
 function printNextSteps({ live, users }: NodeRuntime, { invitations = 0 }: StartOptions): void {
   const replica = clusterOf(live);
   if (replica === null) return;
-  if (users !== null)
+  if (users !== null) {
     console.error(`\nOperators and users give this line as --gateway:\n${users.invitation}`);
+    printError('To save it with a key: watershed cluster key DIR --save-gateway LINE');
+  }
   if (invitations > 0) printError('\nEach of these lines lets one node apply within an hour, with --join:');
   for (let i = 0; i < invitations; i++) console.error(invite(replica, {}).line);
-  printError(`\nThis node's fingerprint is ${fingerprintOf(live.identity.id)}.`);
-  if (!replica.board.grants.has(live.driver.node.self))
-    printError('The operators compare it when they run `watershed cluster sign`.\n');
+  const fingerprint = fingerprintOf(live.identity.id);
+  printError(`\nThis node's fingerprint is ${fingerprint}.`);
+  if (replica.board.grants.has(live.driver.node.self)) printStepsAfterAdmission();
+  else printStepsAfterApplication(fingerprint);
 }

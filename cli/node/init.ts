@@ -3,6 +3,7 @@ import { join, resolve } from 'node:path';
 import { NODE_TYPES } from '../../core/schema/manifest.ts';
 import { hasIdentity, readIdentity } from '../../live/base/identity.ts';
 import { formatKey } from '../../live/base/key-text.ts';
+import { readCertificate } from '../../live/http/access/user-certificate.ts';
 import { initNode, type InitChoices } from '../../live/host/init.ts';
 import { isLoopback } from '../../live/folder/node-config.ts';
 import {
@@ -25,6 +26,8 @@ export interface InitOptions {
   readonly roles?: readonly string[];
   readonly listen?: string;
   readonly users?: string;
+  readonly certificate?: string;
+  readonly certificateKey?: string;
   readonly memberPage?: boolean;
   readonly defaultRegions?: readonly string[];
   readonly metrics?: string;
@@ -32,7 +35,10 @@ export interface InitOptions {
   readonly podStorage?: string;
   readonly memory?: string;
   readonly model?: readonly string[];
+  readonly upstreamModel?: string;
 }
+
+const SERVER_URL = /^https?:\/\//i;
 
 /** `watershed node init`. Returns the exit code. */
 export function init(folder: string, options: InitOptions): number {
@@ -80,13 +86,16 @@ function choicesOf(options: InitOptions): InitChoices {
   const users = roles.includes('gateway')
     ? (local ?? (address?.host.includes(':') ? '::' : '0.0.0.0'))
     : 'none';
+  const userPort = endpointOf('--users', options.users ?? users, USERS_PORT);
+  const models = (options.model ?? []).map((pair) => modelOf(pair, roles));
   return {
     name: options.name ?? (hostname().toLowerCase().split('.')[0] || 'node'),
     roles,
     region: options.region,
     address,
     listen: endpointOf('--listen', options.listen ?? 'none', PEER_PORT),
-    users: endpointOf('--users', options.users ?? users, USERS_PORT),
+    users: userPort,
+    certificate: certificateOf(options, userPort),
     memberPage: options.memberPage === true,
     defaultRegions: splitLists(options.defaultRegions) ?? null,
     metrics: endpointOf('--metrics', options.metrics ?? local ?? '127.0.0.1', METRICS_PORT),
@@ -95,8 +104,43 @@ function choicesOf(options: InitOptions): InitChoices {
     ),
     podStorage: options.podStorage ?? '10GB',
     memory: options.memory ?? '4GB',
-    models: Object.fromEntries((options.model ?? []).map((pair) => modelOf(pair, roles))),
+    models: Object.fromEntries(models.filter(([, source]) => !SERVER_URL.test(source))),
+    upstreams: upstreamsOf(models, options.upstreamModel),
   };
+}
+
+/** The files stay where they are, so that the node finds their renewals. */
+function certificateOf(
+  { certificate, certificateKey }: InitOptions,
+  userPort: Endpoint | null,
+): InitChoices['certificate'] {
+  if (certificate === undefined && certificateKey === undefined) return null;
+  if (certificate === undefined || certificateKey === undefined)
+    throw new UsageError('give both --certificate and --certificate-key');
+  if (userPort === null)
+    throw new UsageError(
+      '--certificate has no effect without a user port; add gateway to --roles, or give --users',
+    );
+  const file = pathIn(resolve(), certificate);
+  const keyFile = pathIn(resolve(), certificateKey);
+  try {
+    readCertificate(file, keyFile, ['--certificate', '--certificate-key']);
+  } catch (error) {
+    throw new UsageError((error as Error).message);
+  }
+  return { file, keyFile };
+}
+
+function upstreamsOf(
+  models: readonly [name: string, source: string][],
+  upstreamModel: string | undefined,
+): InitChoices['upstreams'] {
+  const served = models.filter(([, source]) => SERVER_URL.test(source));
+  if (upstreamModel !== undefined && served.length !== 1)
+    throw new UsageError(
+      '--upstream-model needs exactly one --model NAME=URL; list further servers in node.yaml',
+    );
+  return served.map(([model, url]) => ({ model, url, upstreamModel: upstreamModel ?? model }));
 }
 
 function splitLists(lists: readonly string[] | undefined): string[] | undefined {
@@ -113,6 +157,7 @@ function endpointOf(flag: string, text: string, defaultPort: number): Endpoint |
 /** A path on the command line is relative to the current folder, so it is stored as an absolute path. */
 function modelOf(pair: string, roles: readonly string[]): [name: string, source: string] {
   const [name = '', source = roles.includes('compute') ? PUBLISHED : REMOTE] = pair.split(/=(.+)/s);
-  const isPath = ![BUILT_IN, PUBLISHED, REMOTE].includes(source) && !source.startsWith('hf:');
+  const isPath =
+    ![BUILT_IN, PUBLISHED, REMOTE].includes(source) && !source.startsWith('hf:') && !SERVER_URL.test(source);
   return [name, isPath ? pathIn(resolve(), source) : source];
 }

@@ -143,7 +143,7 @@ export function gatewayOption(): Option {
 }
 
 /** Parses one address, or several separated by commas. The default scheme is HTTPS. */
-function gatewayUrl(text: string): string {
+export function gatewayUrl(text: string): string {
   const urls = text
     .split(',')
     .map(addressIn)

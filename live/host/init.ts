@@ -6,6 +6,7 @@ import { makeFolderDurably, writeOnceDurably } from '../base/durable-file.ts';
 import { openIdentity, type Identity } from '../base/identity.ts';
 import { formatEndpoint, type Endpoint } from '../folder/settings-schema.ts';
 import { parseSettings, SETTINGS_FILE, SettingsError } from '../folder/settings.ts';
+import type { UpstreamConfig } from '../upstream/config.ts';
 
 export interface InitChoices {
   readonly name: string;
@@ -14,6 +15,8 @@ export interface InitChoices {
   readonly address: Endpoint | null;
   readonly listen: Endpoint | null;
   readonly users: Endpoint | null;
+  /** The user port's PEM files, or null for a self-signed certificate. */
+  readonly certificate: { readonly file: string; readonly keyFile: string } | null;
   readonly memberPage: boolean;
   readonly defaultRegions: readonly string[] | null;
   readonly metrics: Endpoint | null;
@@ -24,6 +27,7 @@ export interface InitChoices {
   readonly memory: string;
   /** Sources by model name. */
   readonly models: Readonly<Record<string, string>>;
+  readonly upstreams: readonly Pick<UpstreamConfig, 'model' | 'url' | 'upstreamModel'>[];
 }
 
 /** Throws SettingsError, and writes nothing, if a choice is invalid or the folder is in use. */
@@ -46,6 +50,7 @@ export function initNode(folder: string, choices: InitChoices): Identity {
 
 function settingsText(choices: InitChoices): string {
   const { name, roles, region, address, listen, users, metrics, admins, podStorage, memory } = choices;
+  const { certificate, upstreams } = choices;
   const regions = `defaultRegions: [${(choices.defaultRegions ?? ['eu']).map(yaml).join(', ')}]`;
   const models = Object.entries(choices.models).map(
     ([model, source]) => `  ${yaml(model)}: ${yaml(source)}\n`,
@@ -100,10 +105,7 @@ ${models.join('')}  # acme/chat-v1: /srv/models/chat # a folder or an .onnx file
   # acme/embed-v1: built-in # a small embedding model for tests
 
 # OpenAI-compatible servers that compute models for this node (role compute).
-# upstreams:
-#   - model: acme/chat-v5
-#     url: http://127.0.0.1:8080/v1
-#     apiKeyFile: upstream.key
+${upstreams.length > 0 ? `upstreams:${upstreams.map(upstreamText).join('')}` : UPSTREAMS_EXAMPLE}
 
 # The HTTPS port for users and operators. Without certificate files, the node
 # makes a self-signed certificate, users-cert.pem. SIGHUP reloads the files.
@@ -117,8 +119,8 @@ ${section(
   ${section(choices.memberPage, 'memberPage: true')} # on a gateway, serve a web page for members at /member/
   # allowedOrigins: [https://chat.example.org] # web pages that may call /openai
   # truncate: [acme/embed-v1] # embedding models whose long inputs are cut
-  # certificateFile: fullchain.pem
-  # keyFile: privkey.pem
+  ${section(certificate !== null, `certificateFile: ${yaml(certificate?.file ?? 'fullchain.pem')}`)}
+  ${section(certificate !== null, `keyFile: ${yaml(certificate?.keyFile ?? 'privkey.pem')}`)}
   # proxy: [127.0.0.1] # instead, a reverse proxy that terminates TLS`,
 )}
 
@@ -139,6 +141,19 @@ ${section(
 # drainTimeout: 20s # how long open requests may take after SIGTERM
 # logLevel: info # or warn or error
 `;
+}
+
+const UPSTREAMS_EXAMPLE = `# upstreams:
+#   - model: acme/chat-v5
+#     url: http://127.0.0.1:8080/v1
+#     apiKeyFile: upstream.key`;
+
+function upstreamText({ model, url, upstreamModel }: InitChoices['upstreams'][number]): string {
+  return `
+  - model: ${yaml(model)}
+    url: ${yaml(url)}
+    upstreamModel: ${yaml(upstreamModel)}
+    # apiKeyFile: upstream.key`;
 }
 
 /** Comments out a section that the node does not use, so that it still serves as an example. */

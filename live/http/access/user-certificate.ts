@@ -55,16 +55,16 @@ function isUsable(file: string, keyFile: string, names: readonly string[]): bool
   }
 }
 
-function readCertificate(file: string, keyFile: string): UserCertificate {
-  const [cert, certificate] = readPem(
-    file,
-    'certificateFile',
-    'a certificate',
-    (pem) => new X509Certificate(pem),
-  );
+/** Throws an error with a remedy, which names the settings or flags that chose the two files. */
+export function readCertificate(
+  file: string,
+  keyFile: string,
+  [fileSetting, keySetting] = ['users.certificateFile', 'users.keyFile'],
+): UserCertificate {
+  const [cert, certificate] = readPem(file, fileSetting, 'a certificate', (pem) => new X509Certificate(pem));
   const [key, privateKey] = readPem(
     keyFile,
-    'keyFile',
+    keySetting,
     'a private key without a passphrase',
     createPrivateKey,
   );
@@ -81,14 +81,14 @@ function readPem<T>(path: string, setting: string, expected: string, parse: (pem
     pem = readFileSync(path, 'utf8').replace(/^\uFEFF/, '');
   } catch (error) {
     const { code } = error as NodeJS.ErrnoException;
-    throw new Error(`cannot read ${path} (${code}); check users.${setting} and the file's permissions`, {
+    throw new Error(`cannot read ${path} (${code}); check ${setting} and the file's permissions`, {
       cause: error,
     });
   }
   try {
     return [pem, parse(pem)];
   } catch {
-    throw new Error(`${path} does not hold ${expected} in PEM format; check users.${setting}`);
+    throw new Error(`${path} does not hold ${expected} in PEM format; check ${setting}`);
   }
 }
 

@@ -2,8 +2,11 @@ import { existsSync, readFileSync, statSync, writeFileSync } from 'node:fs';
 import { networkInterfaces } from 'node:os';
 import { join } from 'node:path';
 import { expect } from 'chai';
+import { pino } from 'pino';
 import { addressOf, listenerOf } from '../../../live/folder/node-config.ts';
 import { parseSettings, readSettings, SettingsError } from '../../../live/folder/settings.ts';
+import { loadCertificate } from '../../../live/http/access/user-certificate.ts';
+import { usersSchema } from '../../../live/node/users-config.ts';
 import { makeFolder, removeFolder } from '../support/pilot.ts';
 import { runCommandLine } from '../support/terminal.ts';
 
@@ -50,6 +53,28 @@ describe('node init and node.yaml', function () {
     expect(settings.upstreams[0]!.apiKeyFile).to.equal('/srv/b/upstream.key');
   });
 
+  it('names a certificate and a model server, and keeps the defaults of both', async () => {
+    const { file } = loadCertificate(folder, usersSchema.parse({}), pino({ enabled: false }));
+    const flags = [
+      '--region eu/fr --address a.org --certificate ~/users-cert.pem --certificate-key ~/users-key.pem',
+      '--model a/chat=http://127.0.0.1:11434/v1 a/embed=built-in --upstream-model qwen3:8b',
+    ];
+    expect((await runCommandLine(`node init ~/c ${flags.join(' ')}`, folder)).code).to.equal(0);
+    const { users, models, upstreams } = readSettings(join(folder, 'c'));
+    expect(users).to.include({ certificateFile: file, keyFile: join(folder, 'users-key.pem') });
+    expect(Object.keys(models)).to.deep.equal(['a/embed']);
+    expect(upstreams).to.deep.equal([
+      {
+        model: 'a/chat',
+        url: 'http://127.0.0.1:11434/v1',
+        upstreamModel: 'qwen3:8b',
+        type: 'chat',
+        server: 'generic',
+        mayReceivePods: false,
+      },
+    ]);
+  });
+
   for (const [flags, expected] of [
     ['--region EU/FR --address a.org', 'did you mean "eu/fr"'],
     ['--region eu/fr --address 7400', '--address 7400: expected HOST'],
@@ -60,6 +85,12 @@ describe('node init and node.yaml', function () {
     ['--region eu/fr --address a.org --users none --default-regions eu', 'no effect with --users none'],
     ['--region eu/fr --address a.org --pod-storage 10G', 'did you mean "10GB"'],
     ['--region eu/fr --address a.org --admin watershed-operator:abc', 'the whole line that'],
+    ['--region eu/fr --address a.org --certificate c.pem', 'give both'],
+    ['--region eu/fr --address a.org --certificate ~/no --certificate-key ~/no', 'check --certificate'],
+    ['--region eu/fr --address none --certificate c --certificate-key k', 'without a user port'],
+    ['--region eu/fr --address a.org --upstream-model m', 'exactly one --model NAME=URL'],
+    ['--region eu/fr --address a.org --model a/b=http://192.0.2.1/v1', 'needs https'],
+    ['--region eu/fr --address a.org --roles index --model a/b=http://localhost/v1', 'upstreams has no'],
   ])
     it(`refuses ${flags} and creates nothing`, async () => {
       const { code, output } = await runCommandLine(`node init ~/bad ${flags}`, folder);

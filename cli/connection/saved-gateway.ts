@@ -1,0 +1,86 @@
+/**
+ * The gateway that `cluster key --save-gateway` stores in a key folder. It is a command's last resort, so saving one never
+ * redirects a command that already has a target.
+ */
+import { existsSync, readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import type { Command } from 'commander';
+import { commandLineOf } from '../terminal/command-tree.ts';
+import { gatewayUrl } from '../terminal/command.ts';
+import { UsageError } from '../terminal/usage.ts';
+
+/** Holds a value of --gateway. An invitation includes the hash of the gateway's certificate. */
+export const GATEWAY_FILE = 'gateway.txt';
+
+interface TargetOptions {
+  readonly gateway?: string;
+  readonly folder?: string;
+  readonly node?: string;
+  readonly key?: string;
+  readonly owner?: string;
+}
+
+/** Makes every command that has --gateway fall back on the gateway in its key folder. */
+export function useSavedGateways(root: Command): void {
+  root.hook('preAction', (_, command) => {
+    const { gateway, key, owner } = command.opts<TargetOptions>();
+    const folder = key ?? owner;
+    if (gateway !== undefined || folder === undefined || !hasOption(command, '--gateway')) return undefined;
+    const file = join(folder, GATEWAY_FILE);
+    // Returns a promise only if there is a file, so that `parse` otherwise runs the action at once.
+    return existsSync(file) ? useUnlessTargeted(command, file) : undefined;
+  });
+}
+
+async function useUnlessTargeted(command: Command, file: string): Promise<void> {
+  if (!(await hasTarget(command))) command.setOptionValueWithSource('gateway', readGateway(file), 'config');
+}
+
+function readGateway(file: string): string {
+  const text = readFileSync(file, 'utf8').trim();
+  try {
+    return gatewayUrl(text);
+  } catch {
+    throw new UsageError(
+      `${file} holds no gateway; delete it, or replace it with watershed cluster key DIR --save-gateway URL`,
+    );
+  }
+}
+
+/** Returns true if the command would reach a node, or work on a file, without --gateway. */
+async function hasTarget(command: Command): Promise<boolean> {
+  const { ADDRESS_PATTERN, isNodeFolder } = await import('./targets.ts');
+  const { findRunningFederation, readNodes } = await import('../../live/pilot/federation-file.ts');
+  const { folder, node } = command.opts<TargetOptions>();
+  if (folder !== undefined) return true;
+  if (node !== undefined && (ADDRESS_PATTERN.test(node) || isNodeFolder(node))) return true;
+  if (isTargetedByArgument(command, isNodeFolder)) return true;
+  const federation = command.options.find(({ long }) => long === '--federation');
+  if (federation === undefined) return false;
+  if (command.getOptionValue(federation.attributeName()) !== undefined) return true;
+  const local = findRunningFederation('runs');
+  return local !== null && readNodes(local) !== null;
+}
+
+function isTargetedByArgument(command: Command, isNodeFolder: (word: string) => boolean): boolean {
+  const [first] = command.args;
+  if (first === undefined) return false;
+  switch (commandLineOf(command)) {
+    case 'watershed cluster sign':
+    case 'watershed cluster invite':
+      return true;
+    case 'watershed charter':
+      return existsSync(first);
+    case 'watershed trust vouch':
+      return isNodeFolder(first);
+    case 'watershed pod release':
+    case 'watershed pod confirm-clock':
+      return command.args.every(isNodeFolder);
+    default:
+      return false;
+  }
+}
+
+function hasOption(command: Command, flag: string): boolean {
+  return command.options.some(({ long }) => long === flag);
+}
