@@ -36,7 +36,7 @@ export class ContextLimitHits {
 
   /** The order does not depend on the seed. */
   list(): ContextLimitHit[] {
-    return [...this.hits.keys()].sort().map((id) => this.hits.get(id)!);
+    return [...this.hits.keys()].sort((a, b) => (a < b ? -1 : 1)).map((id) => this.hits.get(id)!);
   }
 
   /** The node reports this, because the user's error does not name the node. */

@@ -17,7 +17,7 @@ export function listLimitWarnings(world: World): string[] {
 }
 
 function describeHit({ effect, cluster, key, tokens }: ContextLimitHit): string {
-  const opening = `${WARNING_OPENINGS[effect]} in ${cluster}: ${key} allows ${tokens.toLocaleString('en')} tokens for a prompt and its answer`;
+  const opening = `${WARNING_OPENINGS[effect]} in ${cluster}: ${key} allows ${tokens} tokens for a prompt and its answer`;
   return effect === 'answers-cut'
     ? `${opening}. Cut answers count as successes and take less time, so the service looks too good. ${REMEDIES[key]}; otherwise shorten the prompts or set maxTokens`
     : `${opening}. Prompts of that length or more fail with INVALID_REQUEST, and more servers do not help. ${REMEDIES[key]}; otherwise shorten the prompts`;
