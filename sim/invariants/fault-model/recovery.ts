@@ -3,8 +3,10 @@ import type { Now } from '../../../core/kernel/time.ts';
 import { readClock } from '../../base/clocks.ts';
 import type { Machine } from '../../world/machine.ts';
 import type { World } from '../../world/world.ts';
-import { isAlive, GONE } from '../support/node-conditions.ts';
-import { mayLackMajority } from './pod-hosts.ts';
+import { isAlive, GONE, parameterRangesOf } from '../support/node-conditions.ts';
+import { majorityOn, mayLackMajority } from './pod-hosts.ts';
+import { isCounted } from '../support/host-sets.ts';
+import { viewOf } from '../support/host-views.ts';
 import { podHostsOf } from '../support/stored-data.ts';
 
 /** Inbox length at which a node on a shared computer counts as overloaded. */
@@ -72,14 +74,26 @@ export function isAvailableHost(world: World, machine: Machine, core: readonly M
 
 /**
  * Returns true if a pod host may have no lease, so that it repairs nothing. It may hear from too few hosts. Or its
- * majority may need a host that has not been healed, e.g. one that an operator's reset has included.
+ * majority may need a host that has not been healed and grants it no lease, e.g. one that an operator's reset
+ * has included.
  */
 export function mayLackLease(world: World, machine: Machine, core: readonly Machine[]): boolean {
   if (machine.node.pods === null) return false;
   if (isInMinority(world, machine)) return true;
-  const isHealed = (one: Machine): boolean => one.isUp && core.includes(one);
+  const isPresent = (one: Machine): boolean =>
+    one.isUp && (core.includes(one) || grantsLease(world, one, machine));
   return (
-    !podHostsOf(world, machine.cluster).every(isHealed) && mayLackMajority(world, machine.cluster, isHealed)
+    !podHostsOf(world, machine.cluster).every(isPresent) && mayLackMajority(world, machine.cluster, isPresent)
+  );
+}
+
+/** Returns true if `granter` counts towards the host's majority, and has sent it all policies within the lease period. */
+function grantsLease(world: World, granter: Machine, host: Machine): boolean {
+  const sinceUs = world.stepper.clockOf(host).monoUs - parameterRangesOf(world)[0].podLeaseUs;
+  const disks = majorityOn(host)?.set?.disks ?? [];
+  return (
+    viewOf(host, granter.peer).grantedUs > sinceUs &&
+    disks.some((one) => one.host === granter.peer && isCounted(one))
   );
 }
 

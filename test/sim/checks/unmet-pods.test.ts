@@ -5,6 +5,7 @@ import { simulate } from '../../../sim/run/simulate.ts';
 import { HOME, podScenario } from '../support/pod-scenario.ts';
 import { mayLackLease } from '../../../sim/invariants/fault-model/recovery.ts';
 import { majorityOn } from '../../../sim/invariants/fault-model/pod-hosts.ts';
+import { viewOf } from '../../../sim/invariants/support/host-views.ts';
 import type { World } from '../../../sim/world/world.ts';
 
 describe('the recovery condition for the keys of pods', () => {
@@ -36,6 +37,14 @@ describe('the recovery conditions for replicas', () => {
       true,
       false,
     ]);
+  });
+
+  it('expect repair while hosts that have not been healed still grant leases', () => {
+    const { world } = simulate(podScenario({}, { durationUs: 20 * SECOND_US }));
+    const [, host] = world.machines;
+    expect(mayLackLease(world, host, [host])).to.equal(false);
+    for (const other of world.machines) if (other !== host) viewOf(host, other.peer).grantedUs = -Infinity;
+    expect(mayLackLease(world, host, [host])).to.equal(true);
   });
 
   it('accept a stale replica only on a surplus host with an unfinished upload', () => {
