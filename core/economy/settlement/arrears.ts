@@ -1,5 +1,6 @@
 import type { Now } from '../../kernel/time.ts';
 import type { Parameters } from '../../schema/parameters.ts';
+import { WALL_SKEW_BOUND_US } from '../../schema/request-spec.ts';
 import { endOfMonth } from '../billing/calendar.ts';
 import { minorUnitOf } from '../billing/currencies.ts';
 import type { Arrears, Remittance, Statement } from '../ledger/settlement-documents.ts';
@@ -17,6 +18,17 @@ export function debtOf({ leftMicros, rightMicros }: Statement): number {
 function unpaidOf(statement: Statement, remittance: Remittance | undefined): number {
   const debt = debtOf(statement);
   return debt - Math.sign(debt) * (remittance?.micros ?? 0);
+}
+
+/**
+ * Returns the end of the last period in which an entry may be billed without a dispute. Because of network delay and
+ * clock skew, the other cluster may date an answer from the end of a month in the next one. The margin is at most a
+ * tenth of a shortened month, so that most disputed entries still fall due before they expire.
+ */
+function latestPeriodEndUs(parameters: Parameters, wallUs: number): number {
+  const { billingMonthUs } = parameters;
+  const mostUs = billingMonthUs === 0 ? Infinity : Math.floor(billingMonthUs / 10);
+  return endOfMonth(parameters, wallUs + Math.min(WALL_SKEW_BOUND_US, mostUs));
 }
 
 /**
@@ -43,7 +55,7 @@ export function findArrears(
   for (const entry of unsettledOf(held).entries.values()) {
     if (entry.isLeft !== isLeft) continue;
     served += entry.micros;
-    owed.push({ endUs: endOfMonth(parameters, entry.wallUs), micros: entry.micros });
+    owed.push({ endUs: latestPeriodEndUs(parameters, entry.wallUs), micros: entry.micros });
   }
   return arrearsOf(owed, served, account.currency, parameters, wallUs);
 }

@@ -14,6 +14,8 @@ const LOOKED_US = 25_000_000;
 /** Seconds between checks. */
 const EVERY = 4;
 const MEMORY = 12;
+/** The end of a month in which the two sides may date an answer differently. */
+const MONTH_END_US = 30_000_000;
 
 /** Recomputes the debts between clusters from each bridge's own account data (R2-9). */
 export class DebtEnforcementCheck extends InternalCheck {
@@ -94,10 +96,12 @@ function findLimit(
       (entry.micros === other.micros && entry.wallUs < other.wallUs);
     if (isLess) open.set(entry.id, entry);
   }
+  // The debtor may have recorded an answer from the end of a month in the next one, and is then billed a month later.
+  const marginUs = Math.min(MONTH_END_US, Math.floor(billingMonthUs / 10));
   for (const entry of open.values()) {
     if (entry.isLeft !== isLeft) continue;
     served += entry.micros;
-    const endUs = (Math.floor(entry.wallUs / billingMonthUs) + 1) * billingMonthUs - 1;
+    const endUs = (Math.floor((entry.wallUs + marginUs) / billingMonthUs) + 1) * billingMonthUs - 1;
     debts.push({ endUs, micros: entry.micros });
   }
   let sum = 0;

@@ -33,12 +33,13 @@ describe('settlement between clusters', () => {
     return owed[0]! / REQUEST_MICROS;
   };
   const openAt = (): number[] => ALL.map((node) => trade.openCount(node, otherOf(node)));
+  const isAnswerToFrance = ({ kind, from, to }: Envelope): boolean =>
+    kind === ANSWER &&
+    trade.rig.cast.nameOf(from).startsWith('spain') &&
+    trade.rig.cast.nameOf(to).startsWith('france');
   /** Runs `act` while dropping answers from Spain to France. */
   const losingAnswers = (act: () => void): void => {
-    trade.rig.drops = ({ kind, from, to }) =>
-      kind === ANSWER &&
-      trade.rig.cast.nameOf(from).startsWith('spain') &&
-      trade.rig.cast.nameOf(to).startsWith('france');
+    trade.rig.drops = isAnswerToFrance;
     act();
     // Wait for the requester to time out.
     trade.months(0.6);
@@ -338,6 +339,33 @@ describe('settlement between clusters', () => {
       trade.months(1);
       expect(owedToSpain(), 'items of the discarded statement are settled next').to.equal(3);
     });
+  });
+
+  /** Spain answers just before the end of a month, and France receives the answer just after it. */
+  it('R2-9: does not limit a cluster for an answer that the two sides recorded in different months', () => {
+    trade = new TradingClusters(['france', 'spain'], { debtDueUs: MONTH_US / 4, debtNoticeUs: MONTH_US / 4 });
+    const { rig } = trade;
+    const isLimited = (): boolean => trade.held('spain-1', 'france')!.isLimited;
+    trade.serve('france', 'spain');
+    rig.advance(MONTH_US - ((rig.nowUs + rig.wallOffsetUs) % MONTH_US) - SECOND_US / 10);
+    const delayed: Envelope[] = [];
+    rig.drops = (envelope) => {
+      if (!isAnswerToFrance(envelope)) return false;
+      delayed.push(copyEnvelope(envelope, new Envelope()));
+      return true;
+    };
+    trade.serve('france', 'spain');
+    rig.advance(SECOND_US / 5);
+    rig.drops = () => false;
+    for (const envelope of delayed) rig.deliver(envelope);
+    trade.months(0.2);
+    expect(owedToSpain(), 'the first statement lacks the second answer').to.equal(1);
+    expect(trade.remit('spain', 'spain-1', 'france', 1, 1)).to.equal('');
+    trade.months(0.7);
+    expect(isLimited(), 'every bill is paid').to.equal(false);
+    trade.months(0.9);
+    expect(owedToSpain()).to.equal(2);
+    expect(isLimited(), 'the second bill is overdue').to.equal(true);
   });
 
   it('R2-4: matches every debt with an equal credit in a ring of three clusters', () => {
