@@ -9,7 +9,7 @@ export function describeTie(history: readonly SeatCount[]): string[] {
   if (tie === null) return [];
   const { winners, losers } = tie;
   return [
-    `A tie decided the ${winners.length === 1 ? 'seat' : 'seats'} of ${listOf(winners)}. With another tie-break, ${losers.join(' or ')} could have won.`,
+    `A tie decided the ${winners.length === 1 ? 'seat' : 'seats'} of ${listOf(winners)}; with another tie-break, ${losers.join(' or ')} could have won.`,
     history.at(-1)!.method === 'plurality'
       ? 'Ties are broken by lot.'
       : 'Ties are broken by the latest stage of the count at which the votes differed, and otherwise by lot.',

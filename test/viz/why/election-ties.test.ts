@@ -21,9 +21,9 @@ describe('a tie in an election', () => {
   it('is reported if it decided a seat, with the rule that broke it', () => {
     const ballots = { a: 3, b: 3, c: 2, d: 2 };
     expect(tieOf(election(ballots, 'abd')))
-      .to.include('A tie decided the seat of d. With another tie-break, c could have won.')
+      .to.include('A tie decided the seat of d; with another tie-break, c could have won.')
       .and.include('by the latest stage');
-    expect(tieOf(election(ballots, 'abc', 'plurality'))).to.match(/seat of c\..* Ties are broken by lot\.$/);
+    expect(tieOf(election(ballots, 'abc', 'plurality'))).to.match(/seat of c;.* Ties are broken by lot\.$/);
   });
 
   it('is reported if an earlier stage broke it', () => {
@@ -42,7 +42,7 @@ describe('a tie in an election', () => {
   it('is found for the successor after a recall', () => {
     const first = election({ a: 3, b: 3, c: 3, d: 1, e: 1 }, 'abc');
     const recall = { recalled: ['a'], elected: ['e'], method: TRANSFERABLE, ballots: [] };
-    expect(tieOf(first, recall)).to.include('the seat of e. With another tie-break, d could have won.');
+    expect(tieOf(first, recall)).to.include('the seat of e; with another tie-break, d could have won.');
   });
 
   it('is found if other members keep their seats', () => {

@@ -97,7 +97,7 @@ describe('the explanation of a proposal', () => {
   it('says that a tie decided a seat only where one did', async () => {
     // Three candidates have one first preference each, and there are two seats left for them.
     const loser = election.candidates!.find((one) => !election.elected!.includes(one));
-    expect(await why('seats')).to.include(`With another tie-break, ${loser} could have won.`);
+    expect(await why('seats')).to.include(`with another tie-break, ${loser} could have won.`);
     expect(await why('out')).not.to.include('A tie');
   });
 

@@ -86,14 +86,10 @@ function explainUsualVote(evidence: Evidence, proposal: ProposalHistory): Phrase
   const entry = findDecidingEntry(proposal, endUs);
   if (proposal.candidates === undefined && entry?.recalled === undefined)
     return [...explainCount(proposal, endUs), ...explainEffect(evidence, proposal)];
-  const counting = entry?.elected?.length
-    ? [
-        ...describeMethod(entry),
-        ...describeFirstPreferences(decisions, proposal, endUs),
-        // The proposal's own page explains how ties are broken.
-        ...describeTieOf(decisions, proposal, endUs).slice(0, 1),
-      ]
-    : [];
+  // Two sentences leave room for a later decision. The proposal's own page has the rest.
+  const [tie] = describeTieOf(decisions, proposal, endUs);
+  const deciding = tie === undefined ? describeFirstPreferences(decisions, proposal, endUs) : [tie];
+  const counting = entry?.elected?.length ? [...describeMethod(entry), ...deciding] : [];
   return [...(counting.length > 1 ? [] : explainCount(proposal, endUs)), ...counting.map((text) => [text])];
 }
 
