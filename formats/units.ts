@@ -3,7 +3,7 @@ import { isAmbiguous, possibleNumbersOf } from './numbers.ts';
 
 /**
  * A kind of quantity with a unit, such as `400ms`, `1.5%`, `24GB`, `40/min` or `1Gb/s`. Parsing never guesses a unit,
- * and it rejects values that are not a whole number of the smallest unit.
+ * and it rejects values that are not a whole number of the smallest unit. Only binary sizes are rounded down.
  */
 export interface Quantity {
   /** The expected format, with examples, for error messages. */
@@ -144,7 +144,9 @@ export function parseQuantity(quantity: Quantity, text: string): number | null {
   const parts = splitQuantity(quantity, text);
   if (parts === null) return null;
   const product = parts.digits * parts.factor;
-  if (product % parts.divisor !== 0n) return null;
+  // Programs print rounded sizes such as 79.19GiB, which are hardly ever whole bytes.
+  const isRounded = text.endsWith('iB') && product >= parts.divisor;
+  if (!isRounded && product % parts.divisor !== 0n) return null;
   return within(product / parts.divisor);
 }
 

@@ -29,6 +29,11 @@ describe('the quantity parser', () => {
     ]);
   });
 
+  it('round a fraction of a binary size down to whole bytes', () => {
+    expect(parseQuantity(SIZE, '79.19GiB')).to.equal(Math.floor(79.19 * 2 ** 30));
+    expect(parseQuantity(SIZE, '0.0001KiB')).to.equal(null);
+  });
+
   it('rejects missing or unknown units, and fractions of the base unit', () => {
     for (const text of [
       '250',
