@@ -15,6 +15,6 @@ export function listMemoryWarnings({ scenario, serving }: World): string[] {
   });
   return limited.map(
     ({ name }) =>
-      `${WARNING_OPENINGS.memory} in ${name}: requests spent over ${MAX_WAIT_PERCENT}% of their time on its servers waiting for room in the KV cache (see the metric "memory wait"). Add servers, or raise kvCapacity by quantising the model or its cache, or by giving each server more GPUs`,
+      `${WARNING_OPENINGS.memory} in ${name}: requests spent over ${MAX_WAIT_PERCENT}% of their time on its servers waiting for room in the KV cache (see the metric "memory wait"). Add servers, or raise kvCapacity by quantising the model or its cache, or by giving each server more GPUs. A server that computes too slowly also fills its memory, so sweep kvCapacity to see whether more room helps`,
   );
 }

@@ -102,6 +102,7 @@ function fits(server: Server, extraBytes = 0): boolean {
 /** Returns the fewest of these GPUs at each precision, and the fewest and smallest of the other GPUs. */
 function listAlternatives(server: Server): Server[] {
   const counts = GPU_COUNTS.filter((gpus) => gpus >= server.gpus);
+  const isLinked = ({ gpu, gpus }: Server): boolean => gpus === 1 || gpu.link !== undefined;
   const smaller = ([server.gpu.fp8Tflops === undefined ? 'int8' : 'fp8', 'int4'] as const).filter(
     (precision) => WEIGHT_BYTES[precision] < WEIGHT_BYTES[server.precision],
   );
@@ -114,5 +115,5 @@ function listAlternatives(server: Server): Server[] {
     ),
     counts.flatMap((gpus) => larger.map(([gpuName, gpu]) => ({ ...server, gpuName, gpu, gpus }))),
   ];
-  return series.flatMap((servers) => servers.find((one) => fits(one)) ?? []);
+  return series.flatMap((servers) => servers.find((one) => isLinked(one) && fits(one)) ?? []);
 }

@@ -76,6 +76,15 @@ describe('the fit of an estimated server', () => {
     );
   });
 
+  it('is not advised to use several GPUs whose file has no link', () => {
+    const server = qwenAt(0.9);
+    const alone = { ...server, gpus: 1, gpuName: 'mine.yaml', gpu: { ...server.gpu, link: undefined } };
+    expect(() => checkServer(alone))
+      .to.throw('--gpu mine.yaml --gpus 1 --precision int4')
+      .with.property('message')
+      .that.does.not.match(/mine\.yaml --gpus [2-9]/);
+  });
+
   it('is called uncertain on either side of the limit', () => {
     expect(() => checkServer(qwenAt(0.91))).to.throw("shortfall is within the estimate's error");
     checkServer(qwenAt(0.92));
