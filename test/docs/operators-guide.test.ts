@@ -11,6 +11,7 @@ import { issueCertificate } from '../real/pilot/certificate.ts';
 import { Guide, RUNBOOKS } from '../real/pilot/guide.ts';
 import { ROOT, type Job } from '../real/pilot/machines.ts';
 import { Member } from '../real/pilot/member.ts';
+import { hasOllama, startOllama } from '../real/pilot/model-server.ts';
 import { LAST_DAY, LETTER, soon, Year } from '../real/pilot/year.ts';
 import { describeLong } from '../support/long.ts';
 
@@ -24,10 +25,9 @@ function commandIn(remedy: string, start: string): string {
   return command!;
 }
 
-describeLong("a cooperative's first 400 days @browser", function () {
+describeLong("a cooperative's first 400 days @browser @ollama", function () {
   this.timeout(1_800_000).bail(true);
   let year: Year;
-  let parisUrl: string;
   const set = (name: string, value: string) => void (year.variables[name] = value.trim());
   const chat = () => year.vic.chat('europe/chat');
   const passed = (title: string) =>
@@ -41,8 +41,9 @@ describeLong("a cooperative's first 400 days @browser", function () {
   }
 
   async function addNode(machine: string, name: string, options: string): Promise<void> {
-    year.open('Add nodes');
-    set('LINE', (await year.quoted('Ann', 'watershed cluster invite')).out);
+    year.open('Add hosts');
+    const [invite] = year.dropSteps();
+    set('LINE', (await year.run(invite!.machine, invite!.line)).out);
     const job = await year.run(
       machine,
       `watershed node start ./${name} --name ${name} ${options} --join "$LINE"`,
@@ -54,10 +55,13 @@ describeLong("a cooperative's first 400 days @browser", function () {
   }
 
   before(async function () {
+    if (!hasOllama()) return this.skip();
     year = new Year();
     year.vic = await Member.open(this, year.machines);
     await year.skip(0);
     const { machines } = year;
+    set('CERTS', await issueCertificate(machines));
+    await startOllama(machines);
     for (const machine of ['Ann', 'Host C'])
       cpSync(join(ROOT, 'test/tiny-models/tiny-chat'), machines.path(machine, 'chat-model'), {
         recursive: true,
@@ -68,41 +72,51 @@ describeLong("a cooperative's first 400 days @browser", function () {
     mkdirSync(machines.path('Host B', 'backups'));
   });
   after(async () => {
-    await year.vic?.close();
-    await year.machines.close();
+    await year?.vic?.close();
+    await year?.machines.close();
   });
 
-  it('the operators found a cluster', async () => {
-    year.open('Found the cluster');
-    for (const name of ['ANN', 'BO', 'CY']) set(name, (await year.step('cluster key')).out);
-    const paris = await year.step('./paris');
-    paris.output.match(/watershed-join:\S+/g)!.forEach((line, i) => set(`LINE_${i + 1}`, line));
-    set('GATEWAY', gatewayOf(paris));
-    set('PARIS', fingerprintOf(paris));
-    set('LYON', fingerprintOf(await year.step('./lyon')));
-    set('BERLIN', fingerprintOf(await year.step('./berlin')));
-    year.open('Sign the admissions, prices and voting rules');
-    set('TARIFF', /--approve (\S+)/.exec((await year.step('export', 'tariff')).out)![1]!);
-    await year.step('sign', 'export', 'sign', 'export', 'sign');
+  it('a member chats and stores a file on the first host', async () => {
+    year.open('Start with one host');
+    set('ANN', (await year.step('cluster key')).out);
+    set('PARIS', fingerprintOf(await year.step('export', './paris')));
+    await year.vic.join((await year.step('sign', 'ledger invite')).out.trim());
+    expect(await year.vic.chat('europe/assistant')).to.contain('europe/paris');
+    await soon('the upload', () => year.vic.upload('letter.txt', LETTER));
+  });
+
+  it('the pilot grows to three hosts and three operators, and publishes a model', async () => {
+    year.open('Add hosts');
+    for (const name of ['lyon', 'berlin']) {
+      set('LINE', (await year.step('cluster invite')).out);
+      const job = await year.step(`./${name}`);
+      set(name.toUpperCase(), fingerprintOf(job));
+      await year.step('sign');
+      await soon(`${name} is ready`, () => job.output.includes('"msg":"ready"'));
+    }
+    year.open('Set prices');
+    await year.step('tariff');
+    year.open('Add operators');
+    await year.step('charter');
+    for (const name of ['BO', 'CY']) {
+      set(name, (await year.step('cluster key')).out);
+      await year.step('export');
+    }
+    for (const name of ['BO_ENTRY', 'CY_ENTRY'])
+      set(name, /ledger reverse (\w+)/.exec((await year.step('subscribe')).out)![1]!);
+    await year.step('apply', 'apply', 'reverse', 'reverse');
+    cpSync(year.machines.path('Bo', 'bo.json'), year.machines.path('Ann', 'bo.json'));
+    cpSync(year.machines.path('Cy', 'cy.json'), year.machines.path('Ann', 'cy.json'));
+    await year.step('propose', 'vote');
+    await year.until('decisions', /passed +Admit Bo and Cy/);
+    await year.step('--threshold 2', 'vote', 'vote');
+    await year.until('decisions', /passed +Two signatures/);
+    await year.step('renewal', 'renewal');
     await year.until('node status', /No problems/);
-  });
-
-  it('a member joins, chats and stores a file', async () => {
-    year.open('Serve a model');
-    // The export needs PyTorch, so a tiny model takes the place of its result.
-    for (const hint of ['pip install', '-o chat-model']) year.take(hint);
+    year.open('Publish a model');
     await year.step('publish', 'pull', 'attest');
     await year.until('node status', /No problems/);
-    year.open('Install a trusted certificate');
-    set('CERTS', await issueCertificate(year.machines));
-    set('PID', String(year.nodes.get('paris')!.job.child.pid));
-    parisUrl = (await year.step('install', 'sed', 'kill', '--client')).out;
-    set('GATEWAY', parisUrl);
-    await year.step('export', 'export', 'export');
-    year.open('Invite a member');
-    await year.vic.join((await year.step('ledger invite')).out.trim());
-    expect(await soon('the first chat', chat)).to.contain('europe/berlin');
-    await soon('the upload', () => year.vic.upload('letter.txt', LETTER));
+    expect(await soon('the chat', chat)).to.contain('europe/berlin');
   });
 
   it('the cluster peers with another, and serves a member on the command line', async () => {
@@ -111,7 +125,7 @@ describeLong("a cooperative's first 400 days @browser", function () {
     const gpu = await year.step('./gpu');
     set('GATEWAY', gatewayOf(gpu));
     set('FINGERPRINT', fingerprintOf(gpu));
-    await year.step('export', 'sign');
+    await year.step('--save-gateway', 'export', 'sign');
     await soon('gpu is ready', () => gpu.output.includes('"msg":"ready"'));
     set('LINE', (await year.step('--invite')).out);
     set('CODE', /Signed (\S+)\./.exec((await year.step('cluster peer')).output)![1]!);
@@ -120,7 +134,6 @@ describeLong("a cooperative's first 400 days @browser", function () {
     await year.until('cluster peer', /lab: in force/);
 
     year.open('Use the command line and the API');
-    set('GATEWAY', parisUrl);
     set('UMA', (await year.step('export', 'pod key')).out);
     await year.step('subscribe', 'key create', 'export');
     await year.until('chat.mjs', /Computed in lab/);
@@ -314,7 +327,10 @@ describeLong("a cooperative's first 400 days @browser", function () {
     await year.step('model revoke', 'model versions');
     await year.skip(1);
     expect(await year.expectOutage(chat, /europe\/chat.*revoked/)).to.contain('publish');
-    await year.run('Ann', 'watershed model publish ./chat-model --name europe/chat --regions eu');
+    await year.run(
+      'Ann',
+      'watershed model publish ./chat-model --name europe/chat --regions eu --node berlin',
+    );
     await year.expectHealthy();
   });
 
@@ -334,7 +350,7 @@ describeLong("a cooperative's first 400 days @browser", function () {
     await addNode(
       'Host B',
       'nice',
-      `--region eu/fr --roles gateway,index,bridge,pod-host --default-regions eu ${ports}`,
+      `--region eu/fr --roles gateway,index,bridge,pod-host --model europe/assistant --default-regions eu ${ports}`,
     );
     await year.skip(1);
     await year.expectServed();
@@ -351,7 +367,8 @@ describeLong("a cooperative's first 400 days @browser", function () {
     rmSync(year.machines.path('Cy', 'my-key'), { recursive: true });
     await year.liveUntil(year.day + 1);
     year.open('Lost operator key');
-    set('NEW_KEY', (await year.run('Cy', 'watershed cluster key ./my-key')).out);
+    const create = 'watershed cluster key ./my-key --save-gateway https://192.0.2.1:7443';
+    set('NEW_KEY', (await year.run('Cy', create)).out);
     await propose('New key for Cy', '--replace-key "3=$NEW_KEY"');
     await year.skip(8);
     await passed('New key for Cy');
@@ -377,7 +394,7 @@ describeLong("a cooperative's first 400 days @browser", function () {
     const advice = await year.expectOutage(chat, /europe\/chat: no node/);
     await year.run(
       'Ann',
-      `${commandIn(advice, 'model publish')} ./chat-model --name europe/chat --regions eu`,
+      `${commandIn(advice, 'model publish')} ./chat-model --name europe/chat --regions eu --node bonn`,
     );
     await year.run('Host C', commandIn(advice, 'model pull').replace('DIR', './bonn'));
     await year.skip(8);

@@ -7,7 +7,10 @@ import { cpSync, mkdirSync, readdirSync, readFileSync, rmSync, symlinkSync, writ
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { expect } from 'chai';
-import { readIdentity } from '../../live/base/identity.ts';
+import { fingerprintOf } from '../../core/board/shapes.ts';
+import { SAFEGUARDED_TRACKS } from '../../core/governance/rules/safeguards.ts';
+import { LiveIds, readIdentity } from '../../live/base/identity.ts';
+import { DecisionLog } from '../../live/client/decision-log.ts';
 import { eventually } from '../live/hosts.ts';
 import type { RouteCheck } from './pilot/call-routes.ts';
 import { contains, isTls, readStreams } from './pilot/capture.ts';
@@ -15,17 +18,20 @@ import { issueCertificate } from './pilot/certificate.ts';
 import { Guide } from './pilot/guide.ts';
 import { Machines, ROOT, type Job } from './pilot/machines.ts';
 import { Member } from './pilot/member.ts';
+import { hasOllama, startOllama } from './pilot/model-server.ts';
+import { LETTER } from './pilot/year.ts';
 
 const HOSTS = { paris: 'Host A', lyon: 'Host B', berlin: 'Host C', gpu: 'Host C' };
 type NodeName = keyof typeof HOSTS;
 type Variables = Record<string, string>;
 
-describe("the operator's guide", function () {
+describe("the operator's guide @ollama", function () {
   this.timeout(300_000).bail(true);
   const guide = new Guide();
   const nodes = new Map<NodeName, Job>();
   const starts = new Map<NodeName, () => unknown>();
-  let GATEWAY: string;
+  let CERTS: string;
+  let vic: Member | null = null;
   let machines: Machines;
   let tcpdump: Job | null = null;
   /** Text that must never cross the network in the clear. */
@@ -67,12 +73,11 @@ describe("the operator's guide", function () {
   /** Starts a new node, and returns the text that it prints for people to pass on. */
   async function createNode(name: NodeName, variables: Variables) {
     await startNode(name, variables);
-    await logged(name, 'The operators compare it');
+    await logged(name, 'They append =verified');
     const { output } = nodes.get(name)!;
     return {
-      fingerprint: /fingerprint is ([\w-]+)/.exec(output)![1]!,
+      fingerprint: /cluster sign --approve ([\w-]+)/.exec(output)![1]!,
       gateway: /watershed-gateway:\S+/.exec(output)?.[0] ?? '',
-      invitations: output.match(/watershed-join:\S+/g) ?? [],
     };
   }
   const folderOf = (name: NodeName) => machines.path(HOSTS[name], name);
@@ -88,7 +93,7 @@ describe("the operator's guide", function () {
       address: machines.network.localise(`192.0.2.${i + 1}`),
       ports: { peers: 7400, users: 7443, metrics: 7490 },
       id: readIdentity(folderOf(name)).id,
-      ca: join(folderOf(name), name === 'paris' ? 'fullchain.pem' : 'users-cert.pem'),
+      ca: join(CERTS, 'fullchain.pem'),
     }));
     const keys = { operator: machines.path('Cy', 'my-key'), node: folderOf('berlin') };
     const CHECK = JSON.stringify({ targets, ...keys, areRemoved } satisfies RouteCheck);
@@ -96,8 +101,11 @@ describe("the operator's guide", function () {
     await machines.run('Stranger', line, { ROOT, CHECK });
   }
 
-  before(async () => {
+  before(async function () {
+    if (!hasOllama()) return this.skip();
     machines = new Machines();
+    CERTS = await issueCertificate(machines);
+    await startOllama(machines);
     const { fallback, capture } = machines.network;
     if (fallback !== null)
       console.log(`    No network namespaces, so the hosts use loopback addresses: ${fallback}`);
@@ -115,40 +123,87 @@ describe("the operator's guide", function () {
     if (isListening()) tcpdump = job;
     else if (fallback === null) throw new Error(job.output);
   });
-  after(() => machines?.close());
+  after(async () => {
+    await vic?.close();
+    await machines?.close();
+  });
   afterEach(function () {
     if (this.currentTest?.state !== 'failed') return;
     for (const [name, { output }] of nodes)
       console.log(`${name}:\n${output.split('\n').slice(-12).join('\n')}`);
   });
 
-  it('founds a cluster of three nodes with a charter in 12 commands, and sets a tariff with one more', async () => {
+  let link: string;
+  it('starts one host and invites a member in five commands', async () => {
     const before = guide.remaining.length;
-    const operators: Variables = {};
-    for (const name of ['ANN', 'BO', 'CY']) operators[name] = await printed('cluster key');
-    const paris = await createNode('paris', operators);
-    const lyon = await createNode('lyon', { LINE_1: paris.invitations[0]! });
-    const berlin = await createNode('berlin', { LINE_2: paris.invitations[1]! });
-    GATEWAY = paris.gateway;
-    const fingerprints = { PARIS: paris.fingerprint, LYON: lyon.fingerprint, BERLIN: berlin.fingerprint };
-    await step('export', { GATEWAY });
-    const TARIFF = /--approve (\S+)/.exec(await printed('ledger tariff'))![1]!;
-    await step('cluster sign', fingerprints);
-    await step('export', { GATEWAY });
-    for (const { output } of nodes.values())
-      expect(output, 'one signature is not enough').not.to.contain('"msg":"ready"');
-    await step('cluster sign', { ...fingerprints, TARIFF });
-    await step('export', { GATEWAY });
-    expect(await printed('cluster sign')).to.contain('The charter is in force');
-    expect(before - guide.remaining.length).to.equal(13);
-    for (const name of nodes.keys()) await logged(name, '"msg":"ready"');
-    await until(take('node status'), /paris[^]*lyon|lyon[^]*paris/);
-    expect((await machines.run('Cy', 'watershed cluster sign')).out).to.contain('Nothing needs to be signed');
+    const key = await step('cluster key');
+    expect(key.output).to.contain(guide.remaining[0]!.line).and.contain('watershed node start');
+    await step('export');
+    const { fingerprint: PARIS } = await createNode('paris', { ANN: key.out.trim(), CERTS });
+    expect(nodes.get('paris')!.output, 'the admission is explicit').not.to.contain('"msg":"ready"');
+    expect((await step('cluster sign', { PARIS })).output).to.contain('watershed ledger invite');
+    const { out, output } = await step('ledger invite');
+    expect(output).not.to.contain('warning');
+    expect(before - guide.remaining.length).to.equal(5);
+    link = out.trim();
+  });
+
+  it("answers the member's first chat, and stores a file @browser", async function () {
+    vic = await Member.open(this, machines);
+    await vic.join(link);
+    expect(await vic.chat('europe/assistant')).to.contain('europe/paris');
+    await vic.upload('letter.txt', LETTER);
+  });
+
+  for (const name of ['lyon', 'berlin'] as const)
+    it(`adds ${name} in three commands`, async () => {
+      const before = guide.remaining.length;
+      const { fingerprint } = await createNode(name, { LINE: await printed('cluster invite'), CERTS });
+      expect(nodes.get(name)!.output, 'the admission is explicit').not.to.contain('"msg":"ready"');
+      await step('cluster sign', { [name.toUpperCase()]: fingerprint });
+      expect(before - guide.remaining.length).to.equal(3);
+      await logged(name, '"msg":"ready"');
+    });
+
+  it('sets a tariff, and grows to three operators under a charter with the default rules', async () => {
+    expect((await step('ledger tariff')).output).to.contain('watershed cluster sign --approve charter');
+    expect((await step('--approve charter')).output).to.match(/charter is in force[^]*watershed cluster key/);
+    const keys: Variables = {};
+    for (const name of ['BO', 'CY']) {
+      keys[name] = await printed('cluster key');
+      await step('export');
+    }
+    const entries: Variables = {};
+    for (const name of ['BO', 'CY']) {
+      const { output } = await step('ledger subscribe', keys);
+      expect(output).to.contain('watershed apply');
+      entries[`${name}_ENTRY`] = /ledger reverse (\w+)/.exec(output)![1]!;
+    }
+    for (const name of ['Bo', 'Cy']) {
+      const file = `${name.toLowerCase()}.json`;
+      expect(await printed(`apply ${file}`)).to.contain('propose');
+      cpSync(machines.path(name, file), machines.path('Ann', file));
+    }
+    for (const name of Object.keys(entries)) await step(name, entries);
+    const fingerprint = fingerprintOf(readIdentity(machines.path('Bo', 'my-key')).id);
+    expect(await printed('propose'))
+      .to.contain(`key of Bo: ${fingerprint}`)
+      .and.contain('watershed vote');
+    expect((await step('vote')).output).to.contain('watershed decisions');
+    await until(take('decisions'), /passed +Admit Bo and Cy/);
+    await steps('--threshold 2', 'vote', 'vote');
+    await until(take('decisions'), /passed +Two signatures/);
+    await steps('renewal', 'renewal');
+    await until(take('node status'), /No problems/);
+
+    await machines.run('Cy', 'watershed decisions --export log.json');
+    const json = JSON.parse(readFileSync(machines.path('Cy', 'log.json'), 'utf8'));
+    const { rules, electorate } = new DecisionLog(json, new LiveIds([]), 'log.json').archive!.chain;
+    expect(rules.tracks).to.deep.equal(SAFEGUARDED_TRACKS);
+    expect([electorate.length, rules.threshold]).to.deep.equal([3, 2]);
   });
 
   it('reports that members cannot reach a model until its node is promoted', async () => {
-    // The export needs PyTorch, so a tiny model takes the place of its result.
-    for (const hint of ['pip install', '-o chat-model']) guide.next(hint);
     cpSync(join(ROOT, 'test/tiny-models/tiny-chat'), machines.path('Ann', 'chat-model'), { recursive: true });
     await steps('model publish', 'model pull');
     const promote = take('trust attest berlin');
@@ -156,29 +211,15 @@ describe("the operator's guide", function () {
     await until(status, /trust attest europe\/berlin/, 2);
     await promote();
     await until(status, /No problems/);
-  });
-
-  let link: string;
-  it('installs a trusted certificate, so that the first invitation has no warning', async () => {
-    await step('install', { CERTS: await issueCertificate(machines) });
-    await step('sed');
-    await step('kill', { PID: String(nodes.get('paris')!.child.pid) });
-    GATEWAY = await printed('--client');
-    for (let operator = 0; operator < 3; operator++) await step('export', { GATEWAY });
-    const { out, output } = await step('ledger invite');
-    expect(output).not.to.contain('warning');
-    link = out.trim();
     await steps('renewal', 'renewal');
   });
 
-  it("answers a member's first chat @browser", async function () {
-    const vic = await Member.open(this, machines);
-    try {
-      await vic.join(link);
-      expect(await eventually('the chat', () => vic.chat('europe/chat'))).to.contain('europe/berlin');
-    } finally {
-      await vic.close();
-    }
+  it("keeps the first member's account and file, and serves him the new model @browser", async function () {
+    if (vic === null) return this.skip();
+    expect(await eventually('the chat', () => vic!.chat('europe/chat'))).to.contain('europe/berlin');
+    expect(await vic.download()).to.equal(LETTER);
+    await vic.close();
+    vic = null;
   });
 
   it('peers with a second cluster', async () => {
@@ -187,7 +228,8 @@ describe("the operator's guide", function () {
     });
     const DORA = await printed('cluster key');
     const { fingerprint: FINGERPRINT, gateway } = await createNode('gpu', { DORA });
-    await step('export', { GATEWAY: gateway });
+    await step('--save-gateway', { GATEWAY: gateway });
+    await step('export');
     await step('cluster sign', { FINGERPRINT });
     await logged('gpu', '"msg":"ready"');
     const LINE = await printed('cluster peer --invite');
@@ -208,7 +250,7 @@ describe("the operator's guide", function () {
   });
 
   it('streams a chat from the other cluster to the openai client, and bills it once', async () => {
-    await step('export', { GATEWAY });
+    await step('export');
     await step('ledger subscribe', { UMA: await printed('pod key') });
     await steps('key create', 'export');
     secrets['API key'] = (await machines.run('Uma', 'echo "$OPENAI_API_KEY"')).out.trim();
@@ -317,10 +359,20 @@ describe("the operator's guide", function () {
     await steps('propose', 'vote', 'vote');
     await until(take('decisions'), /passed +Remove Cy/);
     await steps('renewal', 'renewal');
-    await step('--confirm', { NUMBER: '1' });
+    await step('--confirm', { NUMBER: '3' });
     await steps('vote', 'vote');
     await steps('--remove-node', 'vote', 'vote');
     await until(take('decisions'), /passed +Remove berlin/);
+  });
+
+  it('replaces a self-signed certificate, and then the saved gateway that pins it', async () => {
+    await step('install', { CERTS });
+    await step('sed');
+    await step('kill', { PID: String(nodes.get('gpu')!.child.pid) });
+    const GATEWAY = await printed('--client');
+    expect((await machines.run('Dora', 'watershed cluster sign', {}, 1)).output).to.contain('not match');
+    await step('--save-gateway', { GATEWAY });
+    await machines.run('Dora', 'watershed cluster sign');
     expect(guide.remaining).to.deep.equal([]);
   });
 

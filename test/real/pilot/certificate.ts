@@ -1,10 +1,11 @@
 import { join } from 'node:path';
 import type { Machines } from './machines.ts';
 
-/** Acts as a public authority: issues a certificate for host A that all later commands trust. Returns its folder. */
+/** Acts as a public authority: issues a certificate for the three hosts that all later commands trust. Returns its folder. */
 export async function issueCertificate(machines: Machines): Promise<string> {
   const request = 'openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -days 90';
-  const forHost = '-addext subjectAltName=IP:192.0.2.1,DNS:localhost -addext basicConstraints=CA:FALSE';
+  const names = 'IP:192.0.2.1,IP:192.0.2.2,IP:192.0.2.3,DNS:localhost';
+  const forHost = `-addext subjectAltName=${names} -addext basicConstraints=CA:FALSE`;
   for (const line of [
     `${request} -subj /CN=authority -keyout ca.key -out ca.pem`,
     `${request} -subj /CN=paris ${forHost} -CA ca.pem -CAkey ca.key -keyout privkey.pem -out cert.pem`,

@@ -14,7 +14,7 @@ export class Guide {
   /** The program that the reader saves as chat.mjs. */
   readonly program = /^```js\n([^]*?)^```$/m.exec(TEXT)![1]!;
   /** The steps that have not been taken yet. The test uses the checkout instead of installing the package. */
-  readonly remaining = readSteps(TEXT.slice(TEXT.indexOf('\n## Found the cluster')));
+  readonly remaining = readSteps(TEXT.slice(TEXT.indexOf('\n## Start with one host')));
 
   /** Takes the next step. It must contain `hint`, so that a change to the guide cannot put the test out of step. */
   next(hint: string): Step {
@@ -30,7 +30,8 @@ export function sectionOf(heading: string, page = TEXT): { text: string; steps: 
   return { text: text!.replace(/\s+/g, ' '), steps: readSteps(text!) };
 }
 
-export const RUNBOOKS = [...TEXT.matchAll(/^### (.+)/gm)].map(([, heading]) => heading!);
+const RUNBOOKS_TEXT = TEXT.split(/^## /m).find((part) => part.startsWith('Runbooks\n'))!;
+export const RUNBOOKS = [...RUNBOOKS_TEXT.matchAll(/^### (.+)/gm)].map(([, heading]) => heading!);
 
 function readSteps(text: string): Step[] {
   return [...text.matchAll(/^```sh\n([^]*?)\n```$/gm)].flatMap(([, block]) =>

@@ -71,6 +71,11 @@ export class Year {
     this.followed.add(heading);
   }
 
+  /** Returns the section's remaining commands without running them, for a reader who adapts its example. */
+  dropSteps(): Step[] {
+    return this.section.steps.splice(0);
+  }
+
   /** Returns a function that runs the section's next command, which must contain `hint`. */
   take(hint: string): (code?: number) => Promise<Job> {
     expect(this.section.steps[0]?.line).to.contain(hint);
@@ -103,7 +108,7 @@ export class Year {
     if (name === undefined) return this.machines.run(machine, line, this.variables, code);
     const job = this.machines.start(machine, line, this.variables);
     this.nodes.set(name, { machine, job });
-    const awaited = line.includes('--region') ? 'The operators compare it' : '"msg"';
+    const awaited = line.includes('--region') ? 'They append =verified' : '"msg"';
     await soon(`${name} starts`, () => void expect(job.output).to.contain(awaited));
     return job;
   }
