@@ -11,7 +11,7 @@ import { explainStudyIncomes, isByIncome } from '../../viz/figures/incomes.ts';
 import { PERSONAL_DATA } from '../../viz/words/personal-data.ts';
 import type { Factor } from '../../viz/figures/study-data.ts';
 import { findHeadline } from '../../viz/study/headline.ts';
-import { findFactors, labelVariant } from '../../viz/study/labels.ts';
+import { findFactors, labelVariant, valueOf } from '../../viz/study/labels.ts';
 import { alignColumns, COLUMNS, counted, printLine } from '../terminal/lines.ts';
 import { isSurplus, SURPLUS_BASIS } from '../aggregate/surplus.ts';
 import { ALIKE, formatDifference, formatEstimate, formatValue } from './study-format.ts';
@@ -234,16 +234,34 @@ function multiReport(
   markOf: MarkOf,
   variants: readonly Variant[],
 ): Report {
+  const names = nameRows(variants);
   const tables: Rows[] = [];
   let beside: Metric[] = [];
   for (const metric of metrics) {
-    const rows = sideBySide(analysis, [...beside, metric], markOf);
+    const rows = sideBySide(analysis, [...beside, metric], markOf, names);
     const isFitting = alignColumns(rows, Infinity).every(({ length }) => length <= COLUMNS);
     if (isFitting && beside.length > 0) tables.pop();
     beside = isFitting ? [...beside, metric] : [metric];
-    tables.push(isFitting ? rows : sideBySide(analysis, beside, markOf));
+    tables.push(isFitting ? rows : sideBySide(analysis, beside, markOf, names));
   }
-  return [tables.map((rows) => ({ rows })), legendOf(variants)];
+  return [tables.map((rows) => ({ rows })), names.legend];
+}
+
+interface RowNames {
+  readonly heading: string;
+  readonly labels: readonly string[];
+  readonly legend: readonly string[];
+}
+
+/** Names the rows by their values if a single setting varies and its values are short. Otherwise numbers them. */
+function nameRows(variants: readonly Variant[]): RowNames {
+  const factors = findFactors(variants, variants, new Map());
+  if (factors.length === 1 && variants[0].designRow === undefined) {
+    const labels = variants.map((variant) => valueOf(variant, factors[0].path));
+    if (labels.every(({ length }) => length <= LONG))
+      return { heading: factors[0].label, labels, legend: [] };
+  }
+  return { heading: '', labels: variants.map((_, i) => `${i + 1}`), legend: legendOf(variants) };
 }
 
 function gridReport(
@@ -260,9 +278,14 @@ function gridReport(
   ];
 }
 
-function sideBySide({ variants }: Analysis, metrics: readonly Metric[], markOf: MarkOf): Rows {
+function sideBySide(
+  { variants }: Analysis,
+  metrics: readonly Metric[],
+  markOf: MarkOf,
+  { heading, labels }: RowNames,
+): Rows {
   const means = variants.map(({ measures }, i) => [
-    `${i + 1}`,
+    labels[i],
     ...metrics.flatMap(({ name }) => formatEstimate(measures[name])),
   ]);
   const differences = variants.flatMap(({ base, differences }, i) => {
@@ -271,7 +294,7 @@ function sideBySide({ variants }: Analysis, metrics: readonly Metric[], markOf: 
       const [size, interval] = formatDifference(differences[metric.name]);
       return [size, interval + markOf(metric, i)];
     });
-    return [[`${i + 1} − ${base + 1}`, ...cells]];
+    return [[`${labels[i]} − ${labels[base]}`, ...cells]];
   });
   // A metric's two cells become one, so that its name can span both.
   const body = [...means, [''], ...differences];
@@ -283,7 +306,7 @@ function sideBySide({ variants }: Analysis, metrics: readonly Metric[], markOf: 
       ? [name]
       : [name, ...widths.map((width, j) => ` ${cells[2 * j]} ${cells[2 * j + 1].padEnd(width)}`)],
   );
-  return [['', ...metrics.map(labelOf)], ...joined];
+  return [[heading, ...metrics.map(labelOf)], ...joined];
 }
 
 function describeVariant({ name, settings, designRow }: Variant): string {

@@ -63,7 +63,7 @@ describeLong('the guide to aggregate mode', function () {
       'sweep metering.yaml --set aggregate.spread=0%,10%,20%,50% --seeds 1..10 --metrics adopted',
     );
     const means = printed.replace(/\[.*?\]/g, '').replace(/\s+/g, ' ');
-    expect(means).to.contain(['1 100 0 0', '2 100 0 0', '3 20 80 0', '4 0 0 100'].join(' '));
+    expect(means).to.contain(['0% 100 0 0', '10% 100 0 0', '20% 20 80 0', '50% 0 0 100'].join(' '));
   });
 
   it('refuses the commands that need messages', () => {

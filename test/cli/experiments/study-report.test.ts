@@ -118,6 +118,14 @@ describe('the report of a study', () => {
     expect(thousands(/^y {2}/)).to.deep.equal([10, 11, 12, 13, 14, 15, 16, 17, 18]);
   });
 
+  it('names the rows of one varied setting by its values, unless they are long', () => {
+    const textFor = (...values: string[]): string => sweepOf(values.map((count) => ({ count }))).join('\n');
+    expect(textFor('2', '3', '8')).to.match(
+      /\ncount +messages\n2 +1,002.*\n3 +2,002.*\n8 +3,002[^]*\n8 − 2 +\+2,000/,
+    );
+    expect(textFor('2', '3', 'a-value-that-is-too-long')).to.match(/\n3 − 1 +\+2,000[^]*\n3 {2}a-value/);
+  });
+
   it('numbers the variants of three varied settings', () => {
     const all = variants.flatMap(({ settings }) => ['x', 'y'].map((rule) => ({ ...settings, rule })));
     const text = sweepOf(all).join('\n');
