@@ -8,6 +8,7 @@
  */
 import { MAX_STREAM_US } from '../../core/schema/request-spec.ts';
 import type { UserRequest } from '../people/users/user-request.ts';
+import type { ResolvedObjective } from '../scenario/base/serving-schema.ts';
 import type { ResolvedScenario } from '../scenario/resolved.ts';
 import { bytesPerTokenOf } from './token-bytes.ts';
 import { isWarmUp, objectiveOf } from './token-timings.ts';
@@ -45,13 +46,22 @@ export function judgeOpenRequest(
   if (objective === undefined || request.isCancelled) return null;
   const projectedUs = projectEndUs(request);
   const endUs = Math.max(nowUs, projectedUs ?? nowUs);
-  const firstTokenUs = request.firstTokenUs ?? nowUs;
+  if (willExceedStreamLimit(request, nowUs) || wouldMiss(request, objective, askedUs, endUs)) return false;
+  return projectedUs === null ? null : true;
+}
+
+/** Returns true if an open request would miss the objective by ending at `endUs`. */
+export function wouldMiss(
+  request: UserRequest,
+  objective: ResolvedObjective,
+  askedUs: number,
+  endUs: number,
+): boolean {
+  const firstTokenUs = request.firstTokenUs ?? endUs;
   const steps = request.outputTokens - 1;
-  const isLate =
-    willExceedStreamLimit(request, nowUs) ||
+  return (
     endUs - askedUs > (objective.latencyUs ?? Infinity) ||
     firstTokenUs - askedUs > (objective.firstTokenUs ?? Infinity) ||
-    (steps > 0 && (endUs - firstTokenUs) / steps > (objective.perTokenUs ?? Infinity));
-  if (isLate) return false;
-  return projectedUs === null ? null : true;
+    (steps > 0 && (endUs - firstTokenUs) / steps > (objective.perTokenUs ?? Infinity))
+  );
 }

@@ -1,3 +1,4 @@
+import type { DemandCounts } from '../people/users/demand-totals.ts';
 import { mean, proportion, type Measurement } from './measurement.ts';
 import type { GroupFigures, ServingFigures } from './serving.ts';
 
@@ -80,7 +81,20 @@ export function measureDemand({ demand }: Pick<ServingFigures, 'demand'>): Measu
       total: 'answers within objective',
       restates: 'within objective, %',
     }),
+    ...measureNetDemand(demand),
   ].filter(({ value }) => value !== null);
+}
+
+function measureNetDemand({ withinObjective, judged, cancelledInTime }: DemandCounts): Measurement[] {
+  if (cancelledInTime === undefined) return [];
+  return [
+    proportion('net demand within objective, %', withinObjective, judged - cancelledInTime, {
+      meaning:
+        'Wanted requests that met the latency objective, without those that their users cancelled before they were late',
+      per: 'requests not cancelled in time',
+      total: 'answers within objective',
+    }),
+  ];
 }
 
 export function measureGroup(group: GroupFigures): Measurement[] {

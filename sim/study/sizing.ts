@@ -1,5 +1,6 @@
 /** Finds the smallest fleet that meets the latency objective, in a study that varies a number of compute nodes. */
 import { groups } from 'd3-array';
+import { hasCancellations } from '../people/users/demand-totals.ts';
 import { kindOfWarning, type WarningKind } from '../record/warning-kinds.ts';
 import { combineLengthWarnings, type AdvisedTimes } from './length-advice.ts';
 import type { Metric } from './metric.ts';
@@ -14,9 +15,14 @@ const Z = 1.96;
 
 /** The second is used only if the analysis has dropped the first, because both are equal in every run. */
 const SHARES = ['demand within objective, %', 'within objective, %'];
+/** Replaces them if users cancel requests. */
+export const NET_SHARE = 'net demand within objective, %';
+
+/** The kinds of warning whose runs may flatter a fleet. Refused prompts and failed streams count as misses, so they cannot. */
+const FLATTERING = ['partial-trace', 'answers-cut', 'too-short'] as const;
 
 /** A reason why an answer is only provisional. */
-export type Doubt = 'answers-cut' | 'too-short' | 'few-requests';
+export type Doubt = (typeof FLATTERING)[number] | 'few-requests' | 'no-margin';
 
 type ShareEstimate = Estimate & { readonly denominator?: number };
 
@@ -25,6 +31,8 @@ export interface Fleet {
   readonly size: number;
   /** The index of its variant. */
   readonly variant: number;
+  /** The name of the metric that must reach the goal in that variant. */
+  readonly metric: string;
   /** Whether the mean reaches the goal. Null if no run had a value. */
   readonly meetsGoal: boolean | null;
   /** False if the seeds or the requests are too few to tell on which side of the goal the share is. */
@@ -42,7 +50,7 @@ export interface SizingAnswer {
   readonly settings: Readonly<Record<string, string>>;
   /** The smallest size whose mean reaches the goal, or null if none does. */
   readonly smallest: number | null;
-  /** The smallest size that clearly reaches the goal, in runs that were long enough and cut no answers. Null if none does. */
+  /** The smallest size that clearly reaches the goal, without any doubt. Null if none does. */
   readonly smallestClear: number | null;
   /** The reasons why the runs may flatter the smallest fleet, which make the answer provisional. Empty without such a fleet. */
   readonly doubts: readonly Doubt[];
@@ -53,7 +61,7 @@ export interface SizingAnswer {
 export interface Sizing {
   /** The path of the setting that holds the fleet's size. */
   readonly setting: string;
-  /** The name of the metric that must reach the goal. */
+  /** The name of the metric that must reach the goal. A variant without cancellations has no net share; see its fleet. */
   readonly metric: string;
   /** In percent. */
   readonly goal: number;
@@ -113,15 +121,43 @@ export function checkGoal(variants: readonly AnalysedVariant[], goal: number | u
     );
 }
 
-export function isObjectiveShare({ name }: Metric): boolean {
+/** Returns the group or cluster of a metric, or '' for a total. */
+export function scopeOf(metric: string): string {
+  return metric.slice(0, Math.max(0, metric.lastIndexOf(': ')));
+}
+
+export function isObjectiveShare({ name }: Pick<Metric, 'name'>): boolean {
   return name.endsWith(SHARES[1]);
 }
 
-/** Returns the share of all requests, unless the user selected only that of a group or a cluster. */
-function chooseShare(metrics: readonly Metric[], selected: readonly Metric[]): Metric | undefined {
-  const shares = selected.filter(isObjectiveShare);
-  if (shares.length > 0 && !shares.some(({ name }) => SHARES.includes(name))) return shares[0];
-  return SHARES.map((name) => metrics.find((one) => one.name === name)).find(Boolean);
+function listScopes(metrics: readonly Pick<Metric, 'name'>[]): string[] {
+  return [...new Set(metrics.filter(isObjectiveShare).map(({ name }) => scopeOf(name)))];
+}
+
+function findShare(
+  metrics: readonly Pick<Metric, 'name'>[],
+  scope: string,
+  isNet: boolean,
+): string | undefined {
+  return (isNet ? [NET_SHARE, ...SHARES] : SHARES)
+    .map((name) => (scope === '' ? name : `${scope}: ${name}`))
+    .find((name) => metrics.some((one) => one.name === name));
+}
+
+/** Returns the names of the shares that divide a fleet's total among groups and clusters. Empty if it was sized for a part. */
+export function listPartShares(metrics: readonly Pick<Metric, 'name'>[], { metric }: Fleet): string[] {
+  if (scopeOf(metric) !== '') return [];
+  if (metric === NET_SHARE)
+    return metrics.map(({ name }) => name).filter((name) => name.endsWith(`: ${metric}`));
+  return listScopes(metrics).flatMap((scope) =>
+    scope === '' ? [] : (findShare(metrics, scope, false) ?? []),
+  );
+}
+
+/** Returns '' for all requests, unless the user selected only the share of a group or a cluster. */
+function chooseScope(selected: readonly Metric[]): string {
+  const scopes = listScopes(selected);
+  return scopes.includes('') ? '' : (scopes[0] ?? '');
 }
 
 /**
@@ -158,11 +194,15 @@ function judge(
   return { meetsGoal: false, isClear: doSeedsAgree || isFarBelow, ...sample };
 }
 
+export function listFlatteringWarnings({ warnings }: Fleet): Doubt[] {
+  return FLATTERING.filter((kind) => warnings.includes(kind));
+}
+
 /** `fleet` must reach the goal. */
 function listDoubts(fleet: Fleet): Doubt[] {
-  // Refused prompts and failed streams count as misses, so they cannot flatter a fleet.
-  const flattering = (['answers-cut', 'too-short'] as const).filter((kind) => fleet.warnings.includes(kind));
-  return hasEnoughRequests(fleet) ? flattering : [...flattering, 'few-requests'];
+  const flattering = listFlatteringWarnings(fleet);
+  if (hasEnoughRequests(fleet)) return flattering;
+  return [...flattering, fleet.requestsNeeded === null ? 'no-margin' : 'few-requests'];
 }
 
 /** `measures` has each variant's estimates. Returns undefined without an objective or a varied fleet size. */
@@ -173,16 +213,23 @@ export function sizeFleet(
   { metrics, selected }: Readonly<Record<'metrics' | 'selected', readonly Metric[]>>,
   goal = DEFAULT_GOAL,
 ): Sizing | undefined {
-  const share = chooseShare(metrics, selected);
-  const setting = share && findFleetSetting(variants);
-  if (share === undefined || setting === undefined) return undefined;
+  const scope = chooseScope(selected);
+  const metric = findShare(metrics, scope, true);
+  if (metric === undefined) return undefined;
+  const setting = findFleetSetting(variants);
+  if (setting === undefined) return undefined;
+  const shares = variants.map(
+    ({ scenario }) =>
+      findShare(metrics, scope, scenario !== undefined && hasCancellations(scenario)) ?? metric,
+  );
   const isTraced = findTraceUse(variants) !== undefined;
   const warnings = results.map((runs) => [...new Set(runs.flatMap((run) => run?.warnings ?? []))]);
   const answers = setting.series.map((indexes): SizingAnswer => {
     const fleets = indexes.map((variant) => ({
       size: Number(variants[variant].settings[setting.path]),
       variant,
-      ...judge(measures[variant][share.name], goal, isTraced),
+      metric: shares[variant],
+      ...judge(measures[variant][shares[variant]], goal, isTraced),
       warnings: [...new Set(warnings[variant].flatMap((text) => kindOfWarning(text) ?? []))],
     }));
     const chosen = fleets.find(({ meetsGoal }) => meetsGoal);
@@ -197,5 +244,5 @@ export function sizeFleet(
     };
   });
   const advisedTimes = combineLengthWarnings(warnings.flat())?.times;
-  return { setting: setting.path, metric: share.name, goal, answers, ...(advisedTimes && { advisedTimes }) };
+  return { setting: setting.path, metric, goal, answers, ...(advisedTimes && { advisedTimes }) };
 }

@@ -1,7 +1,15 @@
 /** States the smallest fleet that meets the objective, and the reasons to doubt that answer. */
 import { greatest, least } from 'd3-array';
 import type { StudyReport } from '../../sim/study/report.ts';
-import { isObjectiveShare, type Fleet, type Sizing, type SizingAnswer } from '../../sim/study/sizing.ts';
+import {
+  listFlatteringWarnings,
+  listPartShares,
+  NET_SHARE,
+  scopeOf,
+  type Fleet,
+  type Sizing,
+  type SizingAnswer,
+} from '../../sim/study/sizing.ts';
 import type { Estimate } from '../../sim/study/statistics.ts';
 import { formatNumber } from '../figures/chart.ts';
 import type { Factor, Headline } from '../figures/study-data.ts';
@@ -10,7 +18,7 @@ import { explainMiss } from './fleet-limits.ts';
 import { labelSettings } from './labels.ts';
 
 const MAX_ANSWERS = 12;
-/** A fleet further below the goal is not named as one that may suffice. In percentage points. */
+/** A fleet is not said to be close if it, or a part of its demand, is further below the goal. In percentage points. */
 const MAX_SHORTFALL = 20;
 
 type SizedStudy = StudyReport & { readonly sizing: Sizing };
@@ -63,11 +71,6 @@ function describeRange(study: SizedStudy, aim: string): string {
   return `The smallest fleet that meets ${aim} is ${range}${exception}.`;
 }
 
-/** Returns the group or cluster of a metric, or '' for a total. */
-function scopeOf(metric: string): string {
-  return metric.slice(0, Math.max(0, metric.lastIndexOf(': ')));
-}
-
 /** Returns e.g. `2 × server`, or `2 × france/server` if the study has figures for several clusters. */
 function nameFleet({ sizing, metrics }: SizedStudy, size: number): string {
   const [, cluster, nodes] = /^clusters\.([^.]+)\.nodes\.([^.]+)(?:\.count)?$/.exec(sizing.setting) ?? [];
@@ -98,19 +101,25 @@ function explainAnswer(study: SizedStudy, answer: SizingAnswer): string[] {
       ...doubts,
       ...describeUntried(chosen, smaller.at(-1)),
       ...describeLargerMiss(study, fleets, chosen),
-      ...describeWorstPart(study, chosen),
+      ...describeWorstPart(study, fleets, chosen),
     ];
   if (best === undefined) return doubts;
+  const caveat = best.warnings.includes('too-short') ? ', in runs so short that they may flatter it' : '';
   return [
-    ...(best === close ? [] : [`The best, ${nameFleet(study, best.size)}, ${describeShare(study, best)}.`]),
+    ...(best === close
+      ? []
+      : [`The best, ${nameFleet(study, best.size)}, ${describeShare(study, best)}${caveat}.`]),
     ...doubts,
-    ...explainMiss(study.variants, fleets, study.sizing.metric),
+    ...describeWorstPart(study, fleets, best),
+    ...explainMiss(study.variants, fleets),
   ];
 }
 
+/** Returns true if the fleet missed the goal, but more seeds may show that it suffices. */
 function isClose(study: SizedStudy, fleet: Fleet): boolean {
-  if (fleet.meetsGoal !== false || fleet.isClear) return false;
-  return estimateOf(study, fleet)!.mean >= study.sizing.goal - MAX_SHORTFALL;
+  if (fleet.meetsGoal !== false || fleet.isClear || listFlatteringWarnings(fleet).length > 0) return false;
+  const lowest = meanOf(study, fleet, findWorstPart(study, fleet))!;
+  return lowest >= study.sizing.goal - MAX_SHORTFALL;
 }
 
 function describeChosen(study: SizedStudy, { smallestClear, doubts }: SizingAnswer, chosen: Fleet): string {
@@ -122,8 +131,7 @@ function describeChosen(study: SizedStudy, { smallestClear, doubts }: SizingAnsw
 }
 
 function describeSample({ requests, requestsNeeded }: Fleet): string {
-  if (requestsNeeded === null) return 'but no sample can show a goal that leaves no margin';
-  return `but had only ${formatNumber(requests)} of the ${formatNumber(requestsNeeded)} requests needed to show the goal`;
+  return `but had only ${formatNumber(requests)} of the ${formatNumber(requestsNeeded!)} requests needed to show the goal`;
 }
 
 function describeUntried({ size }: Fleet, below: Fleet | undefined): string[] {
@@ -142,19 +150,30 @@ function describeLargerMiss(study: SizedStudy, fleets: readonly Fleet[], chosen:
   ];
 }
 
-/** A total can reach the goal while a small group or cluster is far from it. */
-function describeWorstPart({ metrics, variants, sizing }: SizedStudy, { variant }: Fleet): string[] {
-  if (scopeOf(sizing.metric) !== '') return [];
-  const parts = metrics.filter((one) => isObjectiveShare(one) && scopeOf(one.name) !== '');
-  const meanOf = (name: string): number | undefined => variants[variant].measures[name]?.mean;
-  const worst = least(parts, ({ name }) => meanOf(name));
-  if (worst === undefined || meanOf(worst.name)! >= sizing.goal) return [];
-  const share = formatShare(meanOf(worst.name)!, sizing.goal);
-  return [`The requests of ${scopeOf(worst.name)} alone reach only ${share} %.`];
+/** Returns the lowest share of a group or a cluster, or the fleet's own metric if none is lower. */
+function findWorstPart(study: SizedStudy, fleet: Fleet): string {
+  const shares = [fleet.metric, ...listPartShares(study.metrics, fleet)];
+  return least(shares, (name) => meanOf(study, fleet, name))!;
 }
 
-function estimateOf({ variants, sizing }: SizedStudy, { variant }: Fleet): Estimate | null {
-  return variants[variant].measures[sizing.metric];
+/** A total can be at or near the goal while a small group or cluster is far from it. */
+function describeWorstPart(study: SizedStudy, fleets: readonly Fleet[], fleet: Fleet): string[] {
+  const { goal } = study.sizing;
+  const worst = findWorstPart(study, fleet);
+  const share = meanOf(study, fleet, worst)!;
+  if (worst === fleet.metric || share >= goal) return [];
+  const isFlat = fleets.every((other) => meanOf(study, other, worst) === share);
+  return [
+    `The requests of ${scopeOf(worst)} alone reach only ${formatShare(share, goal)} %${isFlat ? ', at every size' : ''}.`,
+  ];
+}
+
+function meanOf({ variants }: SizedStudy, { variant }: Fleet, metric: string): number | undefined {
+  return variants[variant].measures[metric]?.mean;
+}
+
+function estimateOf({ variants }: SizedStudy, { variant, metric }: Fleet): Estimate | null {
+  return variants[variant].measures[metric];
 }
 
 function describeShare(study: SizedStudy, fleet: Fleet): string {
@@ -162,7 +181,8 @@ function describeShare(study: SizedStudy, fleet: Fleet): string {
   const format = (value: number): string => formatShare(value, study.sizing.goal);
   if (interval !== null)
     return `reaches ${format(mean)} % (95 % interval ${interval.map(format).join(' to ')})`;
-  return `reaches ${format(mean)} % ${count === 1 ? 'with a single seed' : `in all ${count} seeds`}`;
+  const seeds = ['with a single seed', 'in both seeds'][count - 1] ?? `in all ${count} seeds`;
+  return `reaches ${format(mean)} % ${seeds}`;
 }
 
 /** Adds digits if rounding would move a share to the other side of the goal. */
@@ -179,7 +199,11 @@ function listRemarks(study: SizedStudy): string[] {
     fleet.meetsGoal === false ? isClose(study, fleet) : !fleet.isClear,
   );
   const remedies = listRemedies(study.sizing, study.traces);
-  const goal = `The goal (--goal) applies to the mean of “${study.sizing.metric.replace(/, %$/, '')}”.`;
+  const { metric } = study.sizing;
+  const gloss = metric.endsWith(NET_SHARE)
+    ? ', which leaves out requests that were cancelled before they were late'
+    : '';
+  const goal = `The goal (--goal) applies to the mean of “${metric.replace(/, %$/, '')}”${gloss}.`;
   // Narrower intervals are of no use until the doubts are removed.
   if (remedies.length > 0) return [...remedies, goal];
   const isBounded = unclear.some((fleet) => estimateOf(study, fleet)?.method === 'bounded');

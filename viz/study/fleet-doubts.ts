@@ -4,9 +4,11 @@ import type { StudyReport } from '../../sim/study/report.ts';
 import type { Doubt, Sizing } from '../../sim/study/sizing.ts';
 
 const REASONS: Readonly<Record<Doubt, string>> = {
+  'partial-trace': 'only part of the trace was replayed',
   'answers-cut': 'answers were cut short',
   'too-short': 'the runs were too short',
   'few-requests': 'too few requests were measured',
+  'no-margin': 'the goal leaves no margin',
 };
 
 const AND = new Intl.ListFormat('en-GB');
@@ -25,9 +27,13 @@ export function qualify(sizing: Sizing, answer: string): string {
 
 export function listRemedies(sizing: Sizing, traces: StudyReport['traces']): string[] {
   const doubts = listDoubts(sizing);
-  const remedies = doubts.includes('answers-cut')
-    ? ['Whole answers may need a larger fleet; see the warning.']
-    : [];
+  const remedies: string[] = [];
+  if (doubts.includes('partial-trace'))
+    remedies.push('Replay the whole trace, unless this part has its peak load; see the warning.');
+  if (doubts.includes('answers-cut'))
+    remedies.push('Whole answers may need a larger fleet; see the warning.');
+  if (doubts.includes('no-margin'))
+    remedies.push('No sample can show a share that only equals the goal, so choose a lower goal.');
   // Longer runs also measure more requests.
   if (doubts.includes('too-short')) remedies.push(adviseLongerRuns(sizing));
   else if (doubts.includes('few-requests')) remedies.push(adviseMoreRequests(sizing, traces));
@@ -44,10 +50,7 @@ function adviseMoreRequests({ answers }: Sizing, traces: StudyReport['traces']):
   const samples = answers
     .filter(({ doubts }) => doubts.includes('few-requests'))
     .map(({ fleets, smallest }) => fleets.find(({ size }) => size === smallest)!);
-  const factor = max(samples, ({ requests, requestsNeeded }) =>
-    requestsNeeded === null ? undefined : Math.ceil(requestsNeeded / requests),
-  );
-  if (factor === undefined) return 'Choose a lower goal.';
+  const factor = max(samples, ({ requests, requestsNeeded }) => Math.ceil(requestsNeeded! / requests));
   const means =
     traces === undefined ? 'add seeds, or raise "until" and "duration"' : 'replay a longer part of the trace';
   return `Measure ${factor} times as many requests: ${means}.`;

@@ -22,12 +22,7 @@ const CAUSES: readonly (readonly [WarningKind, string])[] = [
 /** The means of a metric in the second largest fleet and in the largest. A missing one is NaN. */
 type MeansOf = (metric: string) => readonly [before: number, last: number];
 
-/** `share` is the metric that must reach the goal. */
-export function explainMiss(
-  variants: readonly VariantReport[],
-  fleets: readonly Fleet[],
-  share: string,
-): string[] {
+export function explainMiss(variants: readonly VariantReport[], fleets: readonly Fleet[]): string[] {
   const largest = fleets.at(-1)!;
   const meanOf = (fleet: Fleet | undefined, metric: string): number =>
     (fleet && variants[fleet.variant].measures[metric]?.mean) ?? NaN;
@@ -42,7 +37,7 @@ export function explainMiss(
         : 'Try larger fleets.';
     return [...causes, `The largest fleet is overloaded: ${signs.join(', and ')}. ${remedy}`];
   }
-  return causes.length > 0 ? causes : describePlateau(meansOf, share);
+  return causes.length > 0 ? causes : describePlateau(meansOf, largest.metric);
 }
 
 /** The share within the objective stays at 0 while the queues grow, so it cannot show that more nodes help. */
@@ -61,13 +56,14 @@ function listOverloadSigns({ warnings }: Fleet, meansOf: MeansOf): string[] {
   ];
 }
 
+/** Latency also falls towards that of an idle node if that is too slow, so its fall does not show that more nodes suffice. */
 function describePlateau(meansOf: MeansOf, share: string): string[] {
   const [before, last] = meansOf(share);
   if (!(last - before < LEAST_GAIN.withinObjective)) return [];
   const isFaster = LATENCIES.map(meansOf).some(([from, to]) => to < (1 - LEAST_SPEEDUP) * from);
   return [
     isFaster
-      ? 'The share is not rising, but latency still falls, so try a much larger fleet.'
+      ? 'Latency still falls, but the share does not rise. More nodes help only if an idle one meets the objective, so first try a very low rate.'
       : 'Neither the share nor the latency improves, so check that an idle node can meet the objective.',
   ];
 }

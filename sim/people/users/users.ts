@@ -349,6 +349,7 @@ export class Users implements Population {
     const { nowUs } = this.world;
     if (!request.isCancelled && nowUs >= (request.cancelAtUs ?? Infinity)) {
       request.isCancelled = true;
+      this.demand.onCancelled(request);
       this.send(request);
       return;
     }

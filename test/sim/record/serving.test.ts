@@ -78,6 +78,15 @@ describe('serving metrics', () => {
       expect(totalOf(mixed, { objective })).to.include({ judged: 2, withinObjective });
   });
 
+  it('count a cancelled request against the net demand only if it was already late', () => {
+    const mixed = [ask(40_000), ask(30_000, { cancelled: '100%', cancelWithin: '1s' })];
+    const demandOf = (latency: string, more = {}) =>
+      totalOf(mixed, { objective: { latency }, ...more }).demand;
+    expect(demandOf('2s')).to.include({ judged: 2, withinObjective: 1, cancelledInTime: 1 });
+    expect(demandOf('1ms')).to.include({ judged: 2, withinObjective: 0, cancelledInTime: 0 });
+    expect(demandOf('2s', { warmUp: '35s' })).to.include({ judged: 1, cancelledInTime: 0 });
+  });
+
   it('come with a note if an input cannot take effect', () => {
     const notes = scenarioOf([ask(10_000)], { ...inputs, gpu: {} }).notes!.join('\n');
     expect(notes).to.contain('energy leaves out lab/gpu-1').and.contain('streamed: 100%');

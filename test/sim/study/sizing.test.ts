@@ -1,13 +1,14 @@
 import { expect } from 'chai';
 import { analyse, type AnalysisOptions } from '../../../sim/study/analysis.ts';
-import { WARNING_OPENINGS, type WarningKind } from '../../../sim/record/warning-kinds.ts';
+import { WARNING_OPENINGS } from '../../../sim/record/warning-kinds.ts';
+import type { Variant } from '../../../sim/study/variant.ts';
 import { describeWarnings } from '../../../sim/study/warnings.ts';
 import { proportion } from '../../../sim/study/metric.ts';
 import { reportStudy } from '../../../sim/study/report.ts';
-import { compactResultOf } from '../../../sim/study/results.ts';
+import { compactResultOf, type VariantResults } from '../../../sim/study/results.ts';
 import { findHeadline } from '../../../viz/study/headline.ts';
 import { findFactors } from '../../../viz/study/labels.ts';
-import { oneServer } from './study-support.ts';
+import { group, oneServer, randomTrace, runSeeds } from './study-support.ts';
 
 const COUNT = 'clusters.town.nodes.gpu.count';
 
@@ -35,7 +36,9 @@ const fleet = (count: number, share: number, more: Partial<Tried> = {}): Tried =
 
 const perfect = (count: number, more: Partial<Tried> = {}): Tried =>
   fleet(count, 100, { shares: [100, 100, 100, 100, 100], ...more });
-const warned = (kind: WarningKind): Partial<Tried> => ({ warnings: [`${WARNING_OPENINGS[kind]}: details`] });
+const warned = (kind: keyof typeof WARNING_OPENINGS): Partial<Tried> => ({
+  warnings: [`${WARNING_OPENINGS[kind]}: details`],
+});
 
 function sweep(tried: readonly Tried[], options: AnalysisOptions = {}) {
   const variants = tried.map(({ count, settings }, i) => ({
@@ -60,6 +63,33 @@ function sweep(tried: readonly Tried[], options: AnalysisOptions = {}) {
       }),
     ),
   );
+  return answer(variants, results, options);
+}
+
+/** Simulates fleets of two and three servers, for each share of cancelled requests. */
+function sweepCancelling(shares: readonly string[], options: AnalysisOptions = {}) {
+  const variants = shares.flatMap((cancelled) =>
+    [2, 3].map((count) => ({
+      name: `${cancelled} ${count}`,
+      settings: { 'users.0.cancelled': cancelled, [COUNT]: `${count}` },
+      scenario: oneServer(
+        {
+          warmUp: '20s',
+          objective: { latency: '2s' },
+          users: [group({ name: 'chat', rate: '30/min', cancelled, cancelWithin: '1s' })],
+        },
+        { count },
+      ),
+    })),
+  );
+  return answer(
+    variants,
+    variants.map(({ scenario }) => runSeeds(scenario, 1)),
+    options,
+  );
+}
+
+function answer(variants: Variant[], results: VariantResults[], options: AnalysisOptions) {
   const progress = { done: 1, total: 1, precision: null };
   const study = { build: '', variants, results, seeds: { from: 1, to: 5 }, progress };
   const report = reportStudy(study, analyse(variants, results, { intervals: 't', ...options }));
@@ -104,7 +134,7 @@ describe('a sweep over the size of a fleet', () => {
       [changing('answered, %', 41, 63), 'overloaded: it answers 63 % of requests, up from 41 %. Try larger'],
       [explain({}, warned('memory')), 'overloaded: requests wait for KV cache memory'],
       [explain(full, full), 'overloaded: its slots are full'],
-      [changing('half answered within, s', 30, 20), 'latency still falls'],
+      [changing('half answered within, s', 30, 20), 'only if an idle one meets the objective'],
       [explain(unpowered, unpowered), 'never powered on'],
       [explain({}, warned('prompts-refused')), 'Prompts were refused as too long'],
       [explain({}, warned('stream-limit')), 'Streams failed at the time limit'],
@@ -129,7 +159,9 @@ describe('a sweep over the size of a fleet', () => {
     });
     expect(sample(80).sizing!.answers[0]).to.deep.include({ smallestClear: 1, doubts: [] });
     expect(sample(80, 99.9).text).to.contain('Measure 10 times');
-    expect(sample(80, 100).text).to.contain('no sample can show');
+    expect(sample(80, 100).text)
+      .to.match(/^Provisional, because the goal leaves no margin: .* choose a lower goal/)
+      .and.not.contain('too few');
     const withMisses = sweep([fleet(1, 20), fleet(2, 99.3, { requests: 100 })]);
     expect(withMisses.sizing!.answers[0].doubts).to.deep.equal(['few-requests']);
   });
@@ -170,6 +202,51 @@ describe('a sweep over the size of a fleet', () => {
     const { text, sizing } = sweep([...noisy, perfect(4)]);
     expect(text).to.contain('A fleet of 3 may suffice: it reaches 90 %');
     expect(sizing!.answers[0].fleets.map(({ isClear }) => isClear)).to.deep.equal([true, false, false, true]);
+  });
+
+  it('does not say that a fleet may suffice if its runs flatter it', () => {
+    const short = fleet(1, 98.998, warned('too-short'));
+    expect(sweep([short, perfect(2)]).text).not.to.contain('may suffice');
+    expect(sweep([short, { ...short, count: 2 }]).text)
+      .to.contain('in runs so short that they may flatter it')
+      .and.not.match(/may suffice|add seeds/);
+  });
+
+  it('names a group that no fleet serves, instead of asking for more seeds', () => {
+    expect(sweep([1, 2].map((count) => fleet(count, 98.998, { chat: 0 }))).text)
+      .to.contain('The requests of chat alone reach only 0 %, at every size.')
+      .and.not.match(/may suffice|add seeds/);
+  });
+
+  it('says first that only part of a trace was replayed', () => {
+    for (const [seconds, fields, doubts] of [
+      [200, {}, ['partial-trace']],
+      [50, { start: '20s' }, ['partial-trace']],
+      [50, {}, []],
+    ] as const) {
+      const warnings = oneServer({ traces: [randomTrace(1, seconds, fields)] }).notes ?? [];
+      const { text, sizing } = sweep([perfect(1, { warnings }), perfect(2, { warnings })]);
+      expect(sizing!.answers[0].doubts).to.deep.equal(doubts);
+      if (doubts.length > 0)
+        expect(text).to.match(
+          /^Provisional, because only part of the trace was replayed: .* Replay the whole/,
+        );
+    }
+  });
+
+  it('leaves out the requests that users cancelled before they were late', () => {
+    for (const metrics of [[], ['chat:']]) {
+      const { text, sizing } = sweepCancelling(['0%', '50%'], { metrics });
+      expect(sizing!.answers.map(({ smallest }) => smallest)).to.deep.equal([2, 2]);
+      expect(text)
+        .to.contain('net demand within objective”, which leaves out')
+        .and.not.contain('alone reach');
+    }
+  });
+
+  it('words the agreement of two seeds', () => {
+    const tried = [1, 2].map((count) => ({ count, shares: [100, 100] }));
+    expect(sweep(tried).text).to.contain('100 % in both seeds');
   });
 
   it('doubts the fleets whose intervals span the goal', () => {
