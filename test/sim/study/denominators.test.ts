@@ -76,7 +76,7 @@ describe('the inventory of denominators', () => {
   it('has every share and percentile of a message-level run', () => {
     const scenario = oneServer(
       {
-        users: [group({ name: 'chat', rate: '20/min', streamed: '100%' })],
+        users: [group({ name: 'chat', rate: '20/min', streamed: '100%', cancelled: '10%' })],
         objective: { latency: '5s' },
         economy: {},
         profiles: { quick: { prefill: { 1: '1ms' }, decode: { 1: '1ms' } } },
