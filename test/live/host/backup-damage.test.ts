@@ -113,7 +113,7 @@ describe('a damaged backup', function () {
     use(released);
     expect((await restore()).code).to.equal(0);
     const backUp = async (): Promise<string> =>
-      (await run('backup ~/restored ~/next --force --pod-keys ~/keys')).output.replace(/\s+/g, ' ');
+      (await run('backup ~/restored ~/converted --force --pod-keys ~/keys')).output.replace(/\s+/g, ' ');
     expect(await backUp()).to.contain('was converted from the format of 0.4.0');
     expect(await backUp())
       .to.contain('Updated')
