@@ -98,9 +98,6 @@ function formatQuantity(value: number, unit: string): string {
   const quantity = QUANTITIES.find(({ units }) => Object.hasOwn(units, unit))!;
   const isValid = (text: string): boolean =>
     (quantity === RATE ? parseGap(text) : parseQuantity(quantity, text)) !== null;
-  // A fraction of a binary unit such as GiB is rarely a whole number of bytes, however it is rounded.
-  if (quantity === SIZE && !isValid(withDecimals(9)))
-    return `${Math.round(value * Number(SIZE.units[unit]))}B`;
   const rounded = [9, 8, 7, 6, 5, 4, 3, 2, 1, 0].map(withDecimals);
   // The scenario loader explains a value that no rounding makes valid, such as a negative one.
   return (value < 0 ? undefined : rounded.find(isValid)) ?? `${value}${unit}`;
