@@ -20,7 +20,7 @@ export class RemittancesCheck extends InternalCheck {
   readonly watches = { handled: [REMITTANCE], sent: [REMITTANCE_RESULT], notes: [NOTE_PAID] } as const;
   /** The submitted remittances, by signature. */
   private readonly signed = new Map<string, Remittance>();
-  /** The remittance that the current step handles. */
+  /** The remittance that the current step handles, until it is answered. */
   private submitted: Remittance | null = null;
   /** Each account's remittances after its last change. A restart replaces the account's state. */
   private readonly recorded = new WeakMap<AccountState, ReadonlyMap<number, Remittance>>();
@@ -32,7 +32,10 @@ export class RemittancesCheck extends InternalCheck {
 
   override onSent(world: World, { from, to, body }: Sent<RemittancesCheck>): void {
     const bridge = world.machines[from];
-    const submitted = this.submitted!;
+    const { submitted } = this;
+    // A further copy of a reply, such as a replay, says nothing about the latest remittance.
+    if (submitted === null) return;
+    this.submitted = null;
     const { fault: error } = body;
     const { left, right, currency, number, micros, operator } = submitted;
     const held = accountsAt(bridge).find(

@@ -82,6 +82,20 @@ describe('settlement invariants', () => {
     ]);
   });
 
+  it('remittances-merged judges the reply to a remittance, but not a replayed one', () => {
+    const invariant = new RemittancesCheck(new Lineage());
+    const bridge = world.machines.find(({ spec }) => spec.name === 'brazil/bridge-1')!;
+    const overpayment = { ...accountsAt(bridge)[0]!.account, number: 1, micros: 1e12, signature: 'x' };
+    const reply = (fault: unknown): number => {
+      invariant.onSent(world, testEnvelope({ from: bridge.peer, body: { fault } }));
+      return invariant.violated;
+    };
+    invariant.onHandled(world, testEnvelope({ body: overpayment }));
+    expect([reply(because('total-corrected')), reply('')]).to.deep.equal([0, 0]);
+    invariant.onHandled(world, testEnvelope({ body: overpayment }));
+    expect(reply('')).to.equal(1);
+  });
+
   it('crossings-entered detects an unrecorded cross-cluster answer', () => {
     const invariant = new CrossingRecordsCheck(new Lineage());
     const [france, brazil] = ['france', 'brazil'].map(
