@@ -94,10 +94,11 @@ export function enterTariff(file: string | undefined, options: TariffOptions): P
       throw new UsageError(
         `from ${from}: ${delays.join(', and then ')}, so use --from '${formatTime(suggestedUs, log.wallUs)}' or later`,
       );
-    await signAndSubmit(session, treasurer.draft('tariff', { ...prices, fromWallUs, noticeUs }), options);
+    const draft = treasurer.draft('tariff', { ...prices, fromWallUs, noticeUs });
+    const isEntered = (await signAndSubmit(session, draft, options)) !== null;
     if (last !== undefined && fromWallUs !== startOfMonth(parameters, monthOf(parameters, fromWallUs)))
       printLine('The tariff starts within a month, so open accounts pay the old monthly fee for that month.');
-    if (last === undefined && log.archive === null) printStepsAfterFirstTariff();
+    if (isEntered && last === undefined && log.archive === null) printStepsAfterFirstTariff();
   });
 }
 

@@ -66,7 +66,10 @@ describe('an act that is hard to undo', function () {
     process.chdir(hosts.root);
     paris = await hosts.init('paris', 'gateway,index,pod-host');
     await hosts.form('town', [paris, await hosts.init('lyon', 'index')], { operators: 2, threshold: 2 });
-    await eventually('the tariff', () => type('ledger tariff --fixed 3.50EUR'));
+    const drafted = await eventually('the tariff', () => type('ledger tariff --fixed 3.50EUR'));
+    expect(drafted, 'the next step is the second signature')
+      .to.contain('must sign')
+      .and.not.contain('charter');
     await signAll();
     for (const member of ['Uma', 'Vic', 'Wen']) {
       await enrol(member);
