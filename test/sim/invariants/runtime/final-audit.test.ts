@@ -94,8 +94,8 @@ describe('final-audit', () => {
       // A fault would excuse the failure, so the people's messages vanish without one during this step.
       const onStep = ({ finalAudit, client }: World): void => {
         if (finalAudit.sharings.size > 0) return;
-        client.send = (...message) => {
-          if (finalAudit.sharings.get(0)?.step !== step) Client.prototype.send.apply(client, message);
+        client['send'] = (...message) => {
+          if (finalAudit.sharings.get(0)?.step !== step) Client.prototype['send'].apply(client, message);
         };
         // Five minutes of retries would only slow the test.
         Object.assign(finalAudit, { untilUs: finalAudit.fromUs + 15 * SECOND_US });
