@@ -189,7 +189,9 @@ describe('studies on the command line', function () {
   itLong('give the same report as the library', async () => {
     const { runStudy } = await import(new URL('../../../dist/index.js', import.meta.url).href);
     const variants = ['1s', '2s'].map((duration) => ({ file: join(folder, 'a.yaml'), set: { duration } }));
-    const { stdout } = watershed('sweep a.yaml --set duration=1s,2s --seeds 1..3 --jobs 1 --out l --json');
+    const { stdout } = watershed(
+      'sweep a.yaml --set duration=1s,2s --seeds 1..3 --jobs 1 --checks all --out l --json',
+    );
     const report = await runStudy({ variants, seeds: { from: 1, to: 3 }, jobs: 2 });
     expect(report.done).to.equal(6);
     expect(report).to.deep.equal(JSON.parse(stdout));
