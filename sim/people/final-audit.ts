@@ -10,6 +10,7 @@ import type { Peer } from '../../core/kernel/peers.ts';
 import { SECOND_US } from '../../core/kernel/time.ts';
 import { OK } from '../../core/schema/outcomes.ts';
 import { RECOVERY_DEADLINE_US } from '../base/run-limits.ts';
+import { canRead, hasLostChunk, podHostsOf } from '../invariants/support/stored-data.ts';
 import type { ResolvedAsk, ResolvedScenario } from '../scenario/resolved.ts';
 import type { Machine } from '../world/machine.ts';
 import type { World } from '../world/world.ts';
@@ -139,7 +140,7 @@ export class FinalAudit implements Actor {
     }
   }
 
-  /** Reads take turns at a full gateway. Those of lost pods last until their deadline, and would crowd out the others. */
+  /** Reads take turns at a full gateway, so that slow ones do not crowd out the others. */
   private mustWait(task: ModelTask | PodTask | BillTask): boolean {
     if (!('pod' in task) || isOpen(task)) return false;
     const isHere = ({ gateway }: Task): boolean => gateway === task.gateway;
@@ -151,7 +152,7 @@ export class FinalAudit implements Actor {
     return false;
   }
 
-  /** Starts the task, unless an attempt is still open. Returns false if it has already succeeded. */
+  /** Starts the task, unless an attempt is still open or its pod is lost. Returns false if it has already succeeded. */
   private attempt(task: ModelTask | PodTask | BillTask): boolean {
     const { users, podOwners } = this.world;
     if ('missing' in task) {
@@ -161,6 +162,7 @@ export class FinalAudit implements Actor {
     }
     if (isOpen(task)) return true;
     if ('pod' in task ? this.isRead(task) : task.last?.code === OK) return false;
+    if ('pod' in task && this.isLost(task)) return true;
     if ('pod' in task) task.last = podOwners.probe(task.pod, 'read', task.offset);
     else task.last = users.probe(task.user, task.ask, task.offset);
     this.started.add(task.last);
@@ -198,6 +200,18 @@ export class FinalAudit implements Actor {
     const writes = this.latestWrites(pod);
     if (pod.deletedUs < Infinity || writes.length === 0) return true;
     return !last.mayBeStale && writes.some(({ content }) => last.found.includes(content!.hash));
+  }
+
+  /**
+   * Returns true if the last read failed and the disks lack the data, which `final-audit` excuses. Another read would
+   * occupy a gateway's slot until its deadline, even after the owner has failed over and the queue counts it as free.
+   */
+  private isLost({ gateway, pod, last }: PodTask): boolean {
+    if (last === null || last.code === OK) return false;
+    const { world } = this;
+    const writes = this.latestWrites(pod, last.askedUs);
+    const isMissing = writes.length > 0 && !writes.some((write) => canRead(world, world.machines, write));
+    return isMissing || hasLostChunk(world, pod, podHostsOf(world, gateway.cluster));
   }
 
   private plan(atUs: number, slot: number): void {

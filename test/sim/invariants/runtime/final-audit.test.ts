@@ -1,4 +1,5 @@
 import { expect } from 'chai';
+import { OK } from '../../../../core/schema/outcomes.ts';
 import { planRecoveryPhase } from '../../../../sim/generators/base/recovery-phase.ts';
 import { simulate } from '../../../../sim/run/simulate.ts';
 import type { ResolvedFault, ResolvedScenario } from '../../../../sim/scenario/resolved.ts';
@@ -6,6 +7,7 @@ import { Client } from '../../../../sim/people/client.ts';
 import type { World } from '../../../../sim/world/world.ts';
 import { podScenario } from '../../support/pod-scenario.ts';
 import { load, TOWN } from '../../support/scenario-text.ts';
+import { tinyNode } from '../../support/tiny-scenario.ts';
 
 const SECOND_US = 1_000_000;
 
@@ -83,6 +85,32 @@ describe('final-audit', () => {
     const { faults: errors } = audit(podScenario(), lose(['REQUEST/pod-read'], 60));
     expect(errors).to.have.length(2);
     expect(errors[0]).to.match(/cannot be read through france\/front, although \S+ has its last write/);
+  });
+
+  it('does not repeat the reads of lost pods, which would keep a small gateway full', () => {
+    const base = podScenario();
+    const lost = { ...base.pods![0], people: 12, untilUs: 30 * SECOND_US, meanGapUs: SECOND_US / 4 };
+    const intact = { ...base.pods![0], fromUs: 45 * SECOND_US, untilUs: 55 * SECOND_US };
+    const scenario = {
+      ...base,
+      nodes: [...base.nodes, tinyNode('france/side', 'france', 'eu/fr', ['gateway'])],
+      pods: [lost, intact],
+      parameters: { ...base.parameters, maxPodRequests: 2 },
+    };
+    const nodes = ['france/host-1', 'france/host-2', 'france/host-3'];
+    const damage = { kind: 'damage', atUs: 35 * SECOND_US, nodes, chunksPpm: 1_000_000, keysPpm: 0 } as const;
+    const { world, faults: errors } = audit(scenario, damage);
+    expect(errors).to.deep.equal([]);
+    const { pods, started } = world.finalAudit;
+    const ofLost = pods.filter(({ pod }) => pod.group === 0);
+    const reads = [...started].filter((one) => 'act' in one && one.pod.group === 0);
+    expect([ofLost.length, reads.length]).to.deep.equal([24, 24]);
+    expect(pods.filter(({ pod }) => pod.group === 1).map(({ last }) => last!.code)).to.deep.equal([
+      OK,
+      OK,
+      OK,
+      OK,
+    ]);
   });
 
   for (const [step, error] of [
