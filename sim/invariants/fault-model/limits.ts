@@ -85,7 +85,7 @@ export function keepersOf(scenario: ResolvedScenario): Keepers[] {
     owner: name,
     nodes: validators,
   }));
-  const hasKeys = orders.some(({ kind }) => kind === 'createApiKey' || kind === 'changeAccount');
+  const hasKeys = mayHaveApiKeys(scenario);
   const hasPrices = [...peerings, ...orders].some((one) => 'price' in one);
   for (const { name: owner, economy, governance } of clusters) {
     const members = scenario.nodes.filter(({ cluster }) => cluster === owner);
@@ -129,4 +129,9 @@ export function withinModel(...limits: Limit[]): Holds {
 /** For rules that demand progress. They ask `settled.ts` when it is due. None applies once a whole cluster is lost. */
 export function onceSettled(...limits: Limit[]): Holds {
   return { when: 'once settled', limits: [...limits, 'membership'] };
+}
+
+/** Returns true if an order may create an API key, for an operator or for a member's account. */
+export function mayHaveApiKeys({ orders = [] }: ResolvedScenario): boolean {
+  return orders.some(({ kind }) => kind === 'createApiKey' || kind === 'changeAccount');
 }

@@ -4,6 +4,7 @@ import { majoritiesOf } from '../../../core/node/majorities.ts';
 import { READY } from '../../../core/node/node-state.ts';
 import type { ResetMajority } from '../../../core/schema/host-sets.ts';
 import { RESET_MAJORITY } from '../../../core/schema/kinds.ts';
+import { mayHaveApiKeys } from '../../invariants/fault-model/limits.ts';
 import type { Machine } from '../../world/machine.ts';
 import type { World } from '../../world/world.ts';
 import type { Actor } from '../population.ts';
@@ -24,8 +25,9 @@ export class MajorityResets implements Actor {
   }
 
   start(): void {
-    const { calm, clusters, pods = [], orders = [] } = this.world.scenario;
-    const hasData = pods.length > 0 || orders.some(({ kind }) => kind === 'createApiKey');
+    const { scenario } = this.world;
+    const { calm, clusters, pods = [] } = scenario;
+    const hasData = pods.length > 0 || mayHaveApiKeys(scenario);
     if (!calm?.settled || !hasData) return;
     for (const cluster of clusters.keys()) if (this.world.owns({ cluster })) this.plan(cluster, calm.fromUs!);
   }
