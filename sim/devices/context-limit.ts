@@ -1,4 +1,5 @@
 /** The longest context of one request on a node, and the requests that reached it. */
+import { compareTexts } from '../../core/kernel/texts.ts';
 import type { UserRequest } from '../people/users/user-request.ts';
 import type { ResolvedNode } from '../scenario/resolved.ts';
 import type { World } from '../world/world.ts';
@@ -36,7 +37,7 @@ export class ContextLimitHits {
 
   /** The order does not depend on the seed. */
   list(): ContextLimitHit[] {
-    return [...this.hits.keys()].sort((a, b) => (a < b ? -1 : 1)).map((id) => this.hits.get(id)!);
+    return [...this.hits.keys()].sort(compareTexts).map((id) => this.hits.get(id)!);
   }
 
   /** The node reports this, because the user's error does not name the node. */

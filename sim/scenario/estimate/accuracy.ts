@@ -1,6 +1,6 @@
 /** States how far an estimate has been validated. A test recomputes these figures from the published measurements. */
 import type { Calibration } from './calibration.ts';
-import { GPUS, type Gpu } from './gpus.ts';
+import { GPUS, isPcie, type Gpu } from './gpus.ts';
 import type { Server } from './memory.ts';
 import { countWeights } from './model-shape.ts';
 import type { Precision } from './precision.ts';
@@ -113,8 +113,4 @@ function listUntested({ shape, gpu, gpuName, gpus, precision }: Server, tested: 
   if (billions < least) untested.push(`models below ${least} billion parameters`);
   if (billions > most) untested.push(`models above ${most} billion parameters`);
   return untested;
-}
-
-function isPcie({ link = 0 }: Gpu): boolean {
-  return link < 100e9;
 }

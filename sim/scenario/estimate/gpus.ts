@@ -69,3 +69,10 @@ export function findGpu(written: string): [name: string, gpu: Gpu] | undefined {
     name.toLowerCase().replace(/nvidia|geforce|sxm\d?|80gb|[\s_-]/g, '');
   return Object.entries(GPUS).find(([name]) => keyOf(name) === keyOf(written));
 }
+
+/** PCIe is slower than this, and NVLink faster. */
+const NVLINK_BANDWIDTH = 100e9;
+
+export function isPcie({ link = 0 }: Gpu): boolean {
+  return link < NVLINK_BANDWIDTH;
+}

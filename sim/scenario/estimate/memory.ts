@@ -1,5 +1,5 @@
 /** How vLLM divides the memory of a server's GPUs between the weights, its own reserve and the KV cache. */
-import type { Gpu } from './gpus.ts';
+import { isPcie, type Gpu } from './gpus.ts';
 import { kvBytesOf } from './kv-cache.ts';
 import type { ModelShape } from './model-shape.ts';
 import { WEIGHT_BYTES, type Precision } from './precision.ts';
@@ -30,8 +30,6 @@ export const RESERVE = {
 };
 /** With few logits, the pass itself is the peak. This is from one run on an RTX 4090. */
 const LEAST_PEAK_BYTES = 0.85 * GIB;
-/** PCIe is slower than this, and NVLink faster. */
-const NVLINK_BANDWIDTH = 100e9;
 
 /** The bytes of `denseWeights` or `expertWeights` on all GPUs, and the share of them that has the server's precision. */
 export function storageOf(
@@ -66,7 +64,7 @@ export function usableBytesOf({
   // vLLM chooses its default `max_num_seqs` by this rule.
   const batch = gpu.memory >= 70 * GIB && !/a100/i.test(gpuName) ? 1_024 : 256;
   const peakBytes = Math.max(LEAST_PEAK_BYTES, batch * shape.vocabulary * RESERVE.bytesPerLogit);
-  const usesNvlink = gpus > 1 && (gpu.link ?? 0) >= NVLINK_BANDWIDTH;
+  const usesNvlink = gpus > 1 && !isPcie(gpu);
   const otherBytes = (usesNvlink ? RESERVE.otherWithNvlinkGib : RESERVE.otherGib) * GIB;
   return gpus * Math.max(0, memoryShare * gpu.memory - peakBytes - otherBytes);
 }

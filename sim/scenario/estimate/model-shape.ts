@@ -1,4 +1,5 @@
 /** Counts the weights and the caches of a decoder-only language model, layer by layer. */
+import { sumOf } from '../../base/arithmetic.ts';
 import { readAttention } from './attention.ts';
 import { readActiveShare, readDense, readExperts, readFeedForward } from './feed-forward.ts';
 import type { Block, LayerCache, Matrix } from './layer.ts';
@@ -81,7 +82,7 @@ export function countWeights(shape: ModelShape): number {
 }
 
 function sumWeights(matrices: readonly Matrix[]): number {
-  return matrices.reduce((sum, { weights }) => sum + weights, 0);
+  return sumOf(matrices, ({ weights }) => weights);
 }
 
 function checkIsDecoder(config: ModelConfig): void {
