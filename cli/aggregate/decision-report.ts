@@ -1,6 +1,6 @@
 /** The opening of an aggregate run's summary: its decision, and the members' bills compared with today's. */
 import type { AggregateResult } from '../../sim/aggregate/simulation.ts';
-import { labelOpening, listDecisions, summarizeRun } from '../../viz/figures/aggregate-summary.ts';
+import { labelOpening, listDecisions, summarizeResults } from '../../viz/figures/aggregate-summary.ts';
 import { describeBasis } from '../../viz/figures/bill-basis.ts';
 import {
   BILLS_HEADER,
@@ -18,9 +18,9 @@ import { printParagraph, printTable } from './table.ts';
 const LABEL_WIDTH = 15;
 const MOST_CLUSTERS = 3;
 
-/** Prints the opening of the run's page, without the findings that the tables below repeat. */
+/** Prints the opening of the run's page, without its verdict and the findings that the tables below repeat. */
 export function printDecisions(result: AggregateResult): void {
-  const { what, why, also } = summarizeRun(result);
+  const { what, why, also } = summarizeResults(result);
   const decisions = also.slice(0, Math.max(0, listDecisions(result).length - 1));
   for (const [label, sentences] of labelOpening({ what, why, also: decisions, checks: [] }))
     wrap(sentences.map(({ text }) => text).join(' '), COLUMNS - LABEL_WIDTH).forEach((line, i) =>

@@ -17,6 +17,7 @@ import {
   listAssemblyTables,
 } from '../../viz/figures/assembly-tables.ts';
 import { explainIncomes, hasIncomes, isShown } from '../../viz/figures/incomes.ts';
+import { printVerdict, printWarnings, repeatFailure } from '../simulation/verdict-report.ts';
 import { alignColumns, clip, COLUMNS, counted, formatNumber, printLine, wrap } from '../terminal/lines.ts';
 import { printBills, printDecisions } from './decision-report.ts';
 import { isSurplus, SURPLUS_BASIS } from './surplus.ts';
@@ -41,6 +42,7 @@ export function describeAggregate({ aggregate, clusters, workloads }: ResolvedSc
   ].join(', ');
 }
 
+/** Prints the verdict, the decision and the warnings, then the results, then where the run is stored. */
 export function printAggregate(
   result: AggregateResult,
   scenario: ResolvedScenario,
@@ -49,13 +51,10 @@ export function printAggregate(
 ): void {
   printLine(`\n${scenario.name}, seed ${scenario.seed}: ${describeAggregate(scenario)}\n`);
   if (scenario.about !== '') printLine(`${wrap(scenario.about, COLUMNS).join('\n')}\n`);
+  printVerdict(result, 'no check failed; aggregate mode does not test the protocols', printLine);
+  printLine();
   printDecisions(result);
-  const { reasons } = result;
-  const warnings = mergeSimilar(result.warnings);
-  for (const warning of warnings.slice(0, MOST_ROWS)) printLine(`warning  ${warning}`);
-  if (warnings.length > MOST_ROWS)
-    printLine(`         and ${warnings.length - MOST_ROWS} more, in summary.json`);
-  if (warnings.length > 0) printLine('');
+  printMergedWarnings(result);
   printBills(result);
   const warmUp = countWarmUpMonths(scenario);
   printFoundPrices(result);
@@ -69,15 +68,23 @@ export function printAggregate(
   printVotes(result);
   printAssemblies(result);
   printMetrics(result);
-  printLine(`verdict  ${result.verdict}`);
-  for (const reason of reasons.slice(0, MOST_ROWS)) printLine(`       · ${reason}`);
   printLine(`digest   ${result.digest}`);
   printLine(`time     ${(wallMs / 1_000).toFixed(1)} s`);
   const assembly = result.assembly === undefined ? '' : ', assembly.csv';
   const ballots = result.ballots === undefined ? '' : ', ballots.csv';
   printLine(`results  ${path}/ (months.csv, votes.csv, quintiles.csv, cohorts.csv${assembly}${ballots})`);
-  if (!hasMemberRows(scenario)) return;
-  printLine('privacy  The folder holds personal data. watershed view --board shows only totals.');
+  if (hasMemberRows(scenario))
+    printLine('privacy  The folder holds personal data. watershed view --board shows only totals.');
+  repeatFailure(result, printLine);
+}
+
+function printMergedWarnings(result: AggregateResult): void {
+  const warnings = mergeSimilar(result.warnings);
+  if (warnings.length === 0) return;
+  printWarnings(warnings.slice(0, MOST_ROWS), printLine);
+  if (warnings.length > MOST_ROWS)
+    printLine(`         and ${warnings.length - MOST_ROWS} more, in summary.json`);
+  printLine();
 }
 
 /** Keeps one of the warnings that differ only in their figures and in the body or proposal that they concern. */

@@ -11,7 +11,7 @@ import { printFinalState, type FinalState } from './outcomes.ts';
 import type { Latencies, Summary } from '../../sim/record/summary.ts';
 import { printMetrics } from './metrics-report.ts';
 import { printProtocolCounters } from './protocol-report.ts';
-import { expectsNothing, printVerdict } from './verdict-report.ts';
+import { expectsNothing, printChecks, printVerdict, printWarnings, repeatFailure } from './verdict-report.ts';
 
 export interface SavedSummary extends Summary {
   /** The final state of pods, models and trust. */
@@ -36,7 +36,11 @@ export function printSummary(
   if (about !== '') for (const line of [...wrap(about, 78), '']) say(line);
   const hasOthers = [summary.pods, summary.agents, summary.decisions].some((one) => one !== undefined);
   const hasRequests = summary.requests.total > 0 || !hasOthers;
-  printVerdict(summary, hasRequests && expectsNothing(expectations), say);
+  const isUnasked = hasRequests && expectsNothing(expectations);
+  printVerdict(summary, isUnasked ? 'no expectations for requests are set; see `expect`' : null, say);
+  printChecks(summary, say);
+  printWarnings(summary.warnings ?? [], say);
+  say();
   if (summary.warmUpUs !== undefined)
     say(`Request and serving metrics exclude a warm-up of ${summary.warmUpUs / 1e6} s.\n`);
   if (hasRequests) printRequests(summary, say);
@@ -58,9 +62,7 @@ export function printSummary(
   say(`time     ${(summary.wallMs / 1000).toFixed(1)} s`);
   say(`written  ${path}/`);
   say(`view     npx watershed view ${path}`);
-  // A long report scrolls its verdict off the screen.
-  if (summary.verdict !== 'pass')
-    say(`\nThe verdict is "${summary.verdict}". The reasons are at the top of this report.`);
+  repeatFailure(summary, say);
 }
 
 function printSinglePoints({ singlePointsOfFailure }: Summary, say: Say): void {

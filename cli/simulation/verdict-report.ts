@@ -5,24 +5,34 @@ import { clip, formatNumber, wrap, type Say } from '../terminal/lines.ts';
 
 const MOST_REASONS = 5;
 
-/** Prints the verdict, its reasons, the checks behind it and the run's warnings. */
-export function printVerdict(summary: Summary, hasUncheckedRequests: boolean, say: Say): void {
-  const isUnasked = summary.verdict === 'pass' && hasUncheckedRequests;
-  say(
-    `verdict  ${summary.verdict}${isUnasked ? '   (no expectations for requests are set; see `expect`)' : ''}`,
-  );
-  for (const reason of summary.reasons.slice(0, MOST_REASONS)) {
+type Judged = Pick<Summary, 'verdict' | 'reasons'>;
+
+/** Prints the verdict and its first reasons. `limitOfPass` says what a pass does not show. */
+export function printVerdict({ verdict, reasons }: Judged, limitOfPass: string | null, say: Say): void {
+  say(`verdict  ${verdict}${verdict === 'pass' && limitOfPass !== null ? `   (${limitOfPass})` : ''}`);
+  for (const reason of reasons.slice(0, MOST_REASONS)) {
     wrap(reason, 69).forEach((line, i) => say(`       ${i === 0 ? '· ' : '  '}${clip(line, 71)}`));
   }
-  const omitted = summary.reasons.length - MOST_REASONS;
+  const omitted = reasons.length - MOST_REASONS;
   if (omitted > 0) say(`         and ${omitted} more, in summary.json`);
+}
+
+/** Repeats a verdict other than `pass`, because a long report scrolls it off the screen. */
+export function repeatFailure({ verdict }: Judged, say: Say): void {
+  if (verdict !== 'pass') say(`\nThe verdict is "${verdict}". The reasons are at the top of this report.`);
+}
+
+export function printWarnings(warnings: readonly string[], say: Say): void {
+  for (const warning of warnings)
+    wrap(warning, 69).forEach((line, i) => say((i === 0 ? 'warning' : '').padEnd(9) + line));
+}
+
+/** Prints the checks behind the verdict. */
+export function printChecks(summary: Summary, say: Say): void {
   say(`checks   ${describeInvariants(summary)}`);
   if (summary.fast !== undefined) say('         fast mode skips most invariants');
   else if (summary.checks === 'guarantees') say('         guarantees only; the internal checks were skipped');
   for (const line of listViolated(summary)) say(`         ${line}`);
-  for (const warning of summary.warnings ?? [])
-    wrap(warning, 69).forEach((line, i) => say((i === 0 ? 'warning' : '').padEnd(9) + line));
-  say();
 }
 
 /** Returns true if the scenario accepts any request outcome except INTERNAL. */

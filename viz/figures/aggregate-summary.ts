@@ -45,6 +45,14 @@ function keyOfVote({ body, proposal }: VoteRecord): string {
 
 /** Opens with the run's decision, or else with its most notable finding. Only a failed check comes before it. */
 export function summarizeRun(run: AggregateResult): Opening {
+  const results = summarizeResults(run);
+  const verdict = describeVerdict(run);
+  if (run.verdict === 'pass') return { ...results, checks: [verdict] };
+  return { ...results, what: [verdict, ...results.what], checks: [] };
+}
+
+/** Returns a run's opening without its verdict. */
+export function summarizeResults(run: AggregateResult): Omit<Opening, 'checks'> {
   const [main, ...later] = listDecisions(run);
   const findings = hasSubscribers(run)
     ? [...describeClusters(run), describeMoney(run), describeService(run), ...describeQuintiles(run)]
@@ -54,12 +62,10 @@ export function summarizeRun(run: AggregateResult): Opening {
     texts.length === 0 ? [] : [{ text: texts.join(' '), section }];
   const what = main === undefined ? findings.splice(0, 1) : linked(main.decision.what, main.section);
   if (what.length === 0) what.push({ text: 'No proposal came to a vote.', section: 'metrics' });
-  const verdict = describeVerdict(run);
   return {
-    what: run.verdict === 'pass' ? what : [verdict, ...what],
+    what,
     why: linked(main?.decision.why ?? [], run.votes.length > 0 ? 'votes' : 'bills'),
     also: [...later.flatMap(({ decision, section }) => linked(decision.what, section)), ...findings],
-    checks: run.verdict === 'pass' ? [verdict] : [],
   };
 }
 

@@ -1,6 +1,11 @@
 import { expect } from 'chai';
 import { printAggregate } from '../../../cli/aggregate/report.ts';
-import { simulateAggregate } from '../../../sim/aggregate/simulation.ts';
+import {
+  AggregateSimulation,
+  simulateAggregate,
+  type AggregateResult,
+} from '../../../sim/aggregate/simulation.ts';
+import type { ResolvedScenario } from '../../../sim/scenario/resolved.ts';
 import { load, TOWN } from '../../sim/aggregate/support.ts';
 
 /** Two clusters that spend more than they earn, so that each receives the other's levy. */
@@ -14,20 +19,55 @@ const NEEDY = TOWN.replace(
     'prepaid: 0, spending: [{ at: 1d, every: 1mo, for: operations, amount: 90000EUR }],',
   );
 
+function reportOf(result: AggregateResult, scenario: ResolvedScenario): string[] {
+  const printed: string[] = [];
+  const { log } = console;
+  console.log = (line = '') => printed.push(line);
+  try {
+    printAggregate(result, scenario, 'runs/x', 0);
+  } finally {
+    console.log = log;
+  }
+  return printed;
+}
+
 describe('the report of an aggregate run', () => {
-  const lines: string[] = [];
+  let lines: string[];
   before(() => {
     const scenario = load(
       NEEDY,
       'governance.proposals=[{ at: 1d, every: 1mo, prices: 200% }, { at: 2d, prices: 101%, when: { churnAbove: 99% } }]',
     );
-    const { log } = console;
-    console.log = (line = '') => lines.push(line);
-    try {
-      printAggregate(simulateAggregate(scenario), scenario, 'runs/x', 0);
-    } finally {
-      console.log = log;
-    }
+    lines = reportOf(simulateAggregate(scenario), scenario);
+  });
+
+  it('opens with the verdict, the decision and the warnings', () => {
+    const [, verdict, decision, warnings] = lines.join('\n').split('\n\n');
+    expect(verdict).to.match(/^verdict {2}pass .*does not test the protocols\)$/);
+    expect(decision).to.match(/^What happened /);
+    expect(warnings).to.match(/^warning {2}\S.*\n {9}\S/);
+    expect(lines.filter((line) => line.includes('verdict'))).to.have.length(1);
+  });
+
+  it('gives the reason for stopping early once, at the top, and repeats the verdict at the end', () => {
+    const scenario = load(TOWN);
+    const simulation = new AggregateSimulation(scenario);
+    simulation.step();
+    const report = reportOf(simulation.result(), scenario).join('\n');
+    expect(report.split('\n\n')[1]).to.match(
+      /^verdict {2}unknown\n +· the run stopped after 1 of \d+ months$/,
+    );
+    expect(report.match(/stopped after/g)).to.have.length(1);
+    expect(report).to.match(/\nThe verdict is "unknown"\. .*$/);
+  });
+
+  it('counts the reasons that it omits', () => {
+    const scenario = load(TOWN);
+    const reasons = Array.from({ length: 20 }, (_, i) => `money-conserved: month ${i + 1}`);
+    const report = reportOf({ ...simulateAggregate(scenario), verdict: 'violated', reasons }, scenario);
+    expect(report.join('\n')).to.match(
+      /\nverdict {2}violated\n( +· .*\n){5} +and 15 more, in summary\.json\n/,
+    );
   });
 
   it('has a money table that adds up', () => {
