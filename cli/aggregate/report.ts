@@ -17,8 +17,8 @@ import {
   listAssemblyTables,
 } from '../../viz/figures/assembly-tables.ts';
 import { explainIncomes, hasIncomes, isShown } from '../../viz/figures/incomes.ts';
-import { printVerdict, printWarnings, repeatFailure } from '../simulation/verdict-report.ts';
 import { alignColumns, clip, COLUMNS, counted, formatNumber, printLine, wrap } from '../terminal/lines.ts';
+import { printVerdict, printWarnings, repeatFailure } from '../terminal/verdict.ts';
 import { printBills, printDecisions } from './decision-report.ts';
 import { isSurplus, SURPLUS_BASIS } from './surplus.ts';
 import { printParagraph, printTable } from './table.ts';

@@ -5,13 +5,14 @@ import type { ResolvedScenario } from '../../sim/scenario/resolved.ts';
 import type { LineCounts } from '../../sim/record/files.ts';
 import { formatDuration } from '../../formats/units.ts';
 import { alignColumns, clip, counted, formatNumber, wrap, type Say } from '../terminal/lines.ts';
+import { printVerdict, printWarnings, repeatFailure } from '../terminal/verdict.ts';
 import { printMoney } from './money-report.ts';
 import { printServing } from './serving-report.ts';
 import { printFinalState, type FinalState } from './outcomes.ts';
 import type { Latencies, Summary } from '../../sim/record/summary.ts';
 import { printMetrics } from './metrics-report.ts';
 import { printProtocolCounters } from './protocol-report.ts';
-import { expectsNothing, printChecks, printVerdict, printWarnings, repeatFailure } from './verdict-report.ts';
+import { expectsNothing, printChecks } from './verdict-report.ts';
 
 export interface SavedSummary extends Summary {
   /** The final state of pods, models and trust. */

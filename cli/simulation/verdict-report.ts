@@ -3,30 +3,6 @@ import type { Summary } from '../../sim/record/summary.ts';
 import type { ResolvedExpectations } from '../../sim/scenario/expect/resolved-expectations.ts';
 import { clip, formatNumber, wrap, type Say } from '../terminal/lines.ts';
 
-const MOST_REASONS = 5;
-
-type Judged = Pick<Summary, 'verdict' | 'reasons'>;
-
-/** Prints the verdict and its first reasons. `limitOfPass` says what a pass does not show. */
-export function printVerdict({ verdict, reasons }: Judged, limitOfPass: string | null, say: Say): void {
-  say(`verdict  ${verdict}${verdict === 'pass' && limitOfPass !== null ? `   (${limitOfPass})` : ''}`);
-  for (const reason of reasons.slice(0, MOST_REASONS)) {
-    wrap(reason, 69).forEach((line, i) => say(`       ${i === 0 ? '· ' : '  '}${clip(line, 71)}`));
-  }
-  const omitted = reasons.length - MOST_REASONS;
-  if (omitted > 0) say(`         and ${omitted} more, in summary.json`);
-}
-
-/** Repeats a verdict other than `pass`, because a long report scrolls it off the screen. */
-export function repeatFailure({ verdict }: Judged, say: Say): void {
-  if (verdict !== 'pass') say(`\nThe verdict is "${verdict}". The reasons are at the top of this report.`);
-}
-
-export function printWarnings(warnings: readonly string[], say: Say): void {
-  for (const warning of warnings)
-    wrap(warning, 69).forEach((line, i) => say((i === 0 ? 'warning' : '').padEnd(9) + line));
-}
-
 /** Prints the checks behind the verdict. */
 export function printChecks(summary: Summary, say: Say): void {
   say(`checks   ${describeInvariants(summary)}`);
