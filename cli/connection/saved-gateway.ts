@@ -2,15 +2,20 @@
  * The gateway that `cluster key --save-gateway` stores in a key folder. It is a command's last resort, so saving one never
  * redirects a command that already has a target.
  */
-import { existsSync, readFileSync } from 'node:fs';
+import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Command } from 'commander';
+import { decodeText, SAVE_AS_UTF8 } from '../../formats/text-encoding.ts';
 import { commandLineOf } from '../terminal/command-tree.ts';
 import { gatewayUrl } from '../terminal/command.ts';
+import { readInput } from '../terminal/files.ts';
 import { UsageError } from '../terminal/usage.ts';
 
 /** Holds a value of --gateway. An invitation includes the hash of the gateway's certificate. */
 export const GATEWAY_FILE = 'gateway.txt';
+
+/** A URL parser joins lines and accepts these characters, so further text would silently become part of the address. */
+const STRAY_TEXT = /[\s#;"'\u2018-\u201d]/;
 
 interface TargetOptions {
   readonly gateway?: string;
@@ -37,7 +42,13 @@ async function useUnlessTargeted(command: Command, file: string): Promise<void> 
 }
 
 function readGateway(file: string): string {
-  const text = readFileSync(file, 'utf8').trim();
+  const decoded = decodeText(readInput(file));
+  if ('error' in decoded) throw new UsageError(`${file}: ${decoded.error}: ${SAVE_AS_UTF8}`);
+  const text = decoded.text.trim();
+  if (text.split(',').some((address) => STRAY_TEXT.test(address.trim())))
+    throw new UsageError(
+      `${file} holds no gateway; it must be one line, without quotes or comments, and with commas between several gateways`,
+    );
   try {
     return gatewayUrl(text);
   } catch {

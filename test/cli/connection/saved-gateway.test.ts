@@ -100,6 +100,29 @@ describe('a gateway that is saved in a key folder', () => {
     }
   });
 
+  it('is read from UTF-16, which Windows PowerShell writes, and may list several gateways', async () => {
+    writeFileSync('me/gateway.txt', `\uFEFF${SAVED}, ${OTHER}\r\n`, 'utf16le');
+    expect(await gatewayOf('cluster sign --key me')).to.equal(`${SAVED},${OTHER}`);
+  });
+
+  it('is reported if further text would become part of the address', async () => {
+    for (const text of [
+      'localhost\nother',
+      `watershed-gateway:${'h'.repeat(43)}@localhost\nold`,
+      `${SAVED}/\n${OTHER}`,
+      `${SAVED}/ # paris`,
+      `${SAVED}#paris`,
+      `https://localhost;https://127.0.0.1`,
+      '"localhost"',
+    ]) {
+      writeFileSync('me/gateway.txt', text);
+      expect(await gatewayOf('cluster sign --key me').catch(() => null), text).to.equal(null);
+      const { code, output } = await cli('cluster', 'sign', '--key', 'me');
+      expect(code).to.equal(64);
+      expect(output).to.contain('must be one line, without quotes or comments');
+    }
+  });
+
   it('is checked before a key is created', async () => {
     const program = createProgram();
     findSubcommand(findSubcommand(program, 'cluster')!, 'key')!.configureOutput({
