@@ -22,6 +22,7 @@ import { governanceWarningsOf, openVotesOf, type GovernanceReport } from '../ops
 import { listMajorityNotes } from '../ops/majority-checks.ts';
 import { listClockNotes, listEndedNotices } from '../ops/notice-notes.ts';
 import type { Note } from '../ops/problem.ts';
+import { listRecordNotes } from '../ops/record-notes.ts';
 import { rosterOf } from '../node/roster.ts';
 import type { Diagnosis } from '../ops/service-check.ts';
 import type { UpstreamConfig } from '../upstream/config.ts';
@@ -198,6 +199,7 @@ export async function reportRunning(host: AdminHost): Promise<NodeReport> {
       ...listMajorityNotes(node, live.driver.readClocks()),
       ...listEndedNotices(node, live.driver.readClocks()),
       ...listClockNotes(node, live.driver.readClocks(), resolve(folder)),
+      ...listRecordNotes(live),
     ],
     isDiskFull: live.room.isFull,
     ...own,

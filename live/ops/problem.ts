@@ -29,7 +29,13 @@ export interface Problem extends Finding {
 
 /** A reminder, which affects neither the exit code nor the metrics. */
 export interface Note extends Pick<Finding, 'message' | 'remedy'> {
-  readonly code: 'restored' | 'majority-reset' | 'majority-unchecked' | 'notice-ended' | 'clock-unconfirmed';
+  readonly code:
+    | 'restored'
+    | 'majority-reset'
+    | 'majority-unchecked'
+    | 'notice-ended'
+    | 'clock-unconfirmed'
+    | 'record-unsigned';
 }
 
 /** Starts the second part of a remedy, which `node status` prints on a new line. */

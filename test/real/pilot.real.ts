@@ -193,8 +193,11 @@ describe("the operator's guide @ollama", function () {
     await until(take('decisions'), /passed +Admit Bo and Cy/);
     await steps('--threshold 2', 'vote', 'vote');
     await until(take('decisions'), /passed +Two signatures/);
-    await steps('renewal', 'renewal');
-    await until(take('node status'), /No problems/);
+    const renewals = [take('renewal'), take('renewal')];
+    const status = take('node status');
+    await until(status, /note: New partners refuse to peer/);
+    for (const renew of renewals) await renew();
+    await until(status, /No problems(?![^]*refuse to peer)/);
 
     await machines.run('Cy', 'watershed decisions --export log.json');
     const json = JSON.parse(readFileSync(machines.path('Cy', 'log.json'), 'utf8'));

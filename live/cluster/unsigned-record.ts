@@ -1,0 +1,50 @@
+/** Diagnoses a cluster record that too few of the current operators have signed, which new partners refuse. */
+import { ReportWriter } from '../../core/board/report-writer.ts';
+import { mergeReport } from '../../core/board/reports.ts';
+import { ClusterError } from '../../core/board/shapes.ts';
+import { because, explain } from '../../core/wording/reason.ts';
+import type { LiveNode } from '../node/live-node.ts';
+import { RENEW_COMMAND } from './deadlines.ts';
+import { signerOf, type LiveBoard } from './live-board.ts';
+
+/** A refused report carries no reason code, either as a ClusterError or between bridges, so its text identifies the reason. */
+const UNSIGNED = explain(because('report-record-unsigned'));
+
+/** Makes a refusal of an unsigned record name the renewal as its remedy. Other messages are returned unchanged. */
+export function adviseRenewal(refusal: string): string {
+  return refusal.replace(
+    UNSIGNED,
+    `too few of its current operators have signed its record; they must run \`${RENEW_COMMAND}\``,
+  );
+}
+
+/** The latest result for each board. Metrics ask often, and the check verifies the whole decision log. */
+const checked = new WeakMap<LiveBoard, Pick<LiveBoard, 'revision' | 'authority'> & { isRefused: boolean }>();
+
+/** Returns true if new partners would refuse this cluster's record for its signatures. */
+export function isRecordUnsigned(live: LiveNode, board: LiveBoard): boolean {
+  const { revision, authority } = board;
+  let last = checked.get(board);
+  if (last?.revision !== revision || last.authority !== authority) {
+    last = { revision, authority, isRefused: isRefusedByNewPartner(live, board) };
+    checked.set(board, last);
+  }
+  return last.isRefused;
+}
+
+/** Verifies this cluster's own report as a cluster of another name would, which has no partners yet. */
+function isRefusedByNewPartner(live: LiveNode, board: LiveBoard): boolean {
+  // A cluster without bridges cannot peer, and adding a bridge signs a new record.
+  if (board.record === null || board.record.bridges.length === 0) return false;
+  const { ids, genesis, wallUs } = board;
+  const report = new ReportWriter().write(board, live.driver.node, genesis, signerOf(live.identity, ids));
+  const authority = { ...board.authority, cluster: '' };
+  try {
+    // This verifies the record before the sender, so the result also holds on a node that is not a bridge.
+    mergeReport({ ids, genesis, authority, wallUs, partners: new Map() }, report);
+    return false;
+  } catch (error) {
+    if (!(error instanceof ClusterError)) throw error;
+    return error.message.includes(UNSIGNED);
+  }
+}
