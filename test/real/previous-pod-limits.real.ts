@@ -5,7 +5,7 @@ import { LiveIds, readIdentity } from '../../live/base/identity.ts';
 import { PodOwner } from '../../live/client/pod-owner.ts';
 import { readDocuments } from '../../live/folder/documents.ts';
 import { CURRENT, RELEASE_0_5 } from '../compat/release.ts';
-import { cli, eventually, Hosts, must } from '../live/hosts.ts';
+import { admit, cli, eventually, Hosts, must } from '../live/hosts.ts';
 import { reportOf, seededBytes } from '../live/support/pod-cluster.ts';
 import { AT_HOME } from '../support/pods.ts';
 
@@ -34,10 +34,10 @@ describe('pod limits beside release 0.5.0', function () {
     const current = await hosts.init('current', 'gateway,index,pod-host');
     const earlier = await hosts.init('earlier', 'pod-host');
     earlier.program = RELEASE_0_5.program;
-    const { keys } = await hosts.form('town', [current, earlier], { set: ['maxPods=5'] });
+    const cluster = await hosts.form('town', [current], { set: ['maxPods=5'] });
     const member = readIdentity(hosts.key('member'));
     await eventually('an account', () =>
-      must('ledger', 'subscribe', member.id, ...current.gateway, '--key', keys[0]),
+      must('ledger', 'subscribe', member.id, ...current.gateway, '--key', cluster.keys[0]),
     );
     current.trust();
     const owner = new PodOwner(member, [current.url]);
@@ -53,6 +53,9 @@ describe('pod limits beside release 0.5.0', function () {
       eventually('a refusal', async () => expect(await write(5)().catch(String)).to.include(words));
 
     for (const number of [1, 2, 3, 4]) await eventually('a write', write(number));
+    await admit(cluster, earlier);
+    // A pod host stores a newcomer's id only at its next lease renewal, but always before sending it a replica.
+    await eventually('replicas on the new host', async () => (await reportOf(earlier)).pods!.held === 4);
     await Promise.all(
       [1, 2, 3, 4].map((number) =>
         eventually('a deletion', async () => (await owner.remove(number)).isCertified),
