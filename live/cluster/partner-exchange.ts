@@ -21,7 +21,6 @@ import { signerOf, type LiveBoard, wallUs } from './live-board.ts';
 import { ReportWriter } from '../../core/board/report-writer.ts';
 import { councilCharterOf, draftHash } from '../../core/board/drafts.ts';
 import { relationsOf } from '../../core/board/relations.ts';
-import { adviseRenewal } from './unsigned-record.ts';
 
 /** Partners cannot add council drafts beyond this number, so they cannot fill the board. */
 const MAX_COUNCIL_DRAFTS = 16;
@@ -47,18 +46,12 @@ export class PartnerExchange {
   /** Sends this cluster's report to another cluster's bridge, and merges the report in the reply. */
   async exchange(genesis: string, contact: Contact, secret?: string): Promise<void> {
     const body = { report: this.reportFor(genesis), councils: this.councilsFor(genesis), secret };
-    try {
-      const answer = await callPeer(this.live.identity, contact, 'report', body);
-      this.receive(answer['report'], (sender) => {
-        if (sender !== genesis)
-          throw new ClusterError(`${contact.address} does not belong to the expected cluster`);
-      });
-      this.receiveCouncils(genesis, answer['councils']);
-    } catch (error) {
-      // Either side may have refused the other's record.
-      if (error instanceof ClusterError) error.message = adviseRenewal(error.message);
-      throw error;
-    }
+    const answer = await callPeer(this.live.identity, contact, 'report', body);
+    this.receive(answer['report'], (sender) => {
+      if (sender !== genesis)
+        throw new ClusterError(`${contact.address} does not belong to the expected cluster`);
+    });
+    this.receiveCouncils(genesis, answer['councils']);
   }
 
   /** Returns the council drafts for a partner, as JSON. They travel beside the signed report, where 0.2.0 ignores them. */

@@ -4,19 +4,10 @@ import { mergeReport } from '../../core/board/reports.ts';
 import { ClusterError } from '../../core/board/shapes.ts';
 import { because, explain } from '../../core/wording/reason.ts';
 import type { LiveNode } from '../node/live-node.ts';
-import { RENEW_COMMAND } from './deadlines.ts';
 import { signerOf, type LiveBoard } from './live-board.ts';
 
-/** A refused report carries no reason code, either as a ClusterError or between bridges, so its text identifies the reason. */
+/** A ClusterError carries no reason code, so its text identifies the reason. */
 const UNSIGNED = explain(because('report-record-unsigned'));
-
-/** Makes a refusal of an unsigned record name the renewal as its remedy. Other messages are returned unchanged. */
-export function adviseRenewal(refusal: string): string {
-  return refusal.replace(
-    UNSIGNED,
-    `too few of its current operators have signed its record; they must run \`${RENEW_COMMAND}\``,
-  );
-}
 
 /** The latest result for each board. Metrics ask often, and the check verifies the whole decision log. */
 const checked = new WeakMap<LiveBoard, Pick<LiveBoard, 'revision' | 'authority'> & { isRefused: boolean }>();

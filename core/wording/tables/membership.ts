@@ -76,7 +76,7 @@ export const MEMBERSHIP = {
   'report-log-invalid': 'its decision log is invalid',
   'report-outdated': 'it omits a change of operators',
   'report-record-unsigned':
-    'its operators in office have not signed its record; they must run `watershed cluster sign`',
+    'too few of its current operators have signed its record; they must run `watershed cluster sign --approve renewal`',
   'report-not-from-bridge': 'it does not come from one of its bridges',
   'report-other-cluster': 'it is meant for another cluster',
   'cluster-name-taken': 'another cluster with that name is already known here',

@@ -495,7 +495,7 @@ describe('a cluster’s board', () => {
     it('refuses a report from a non-bridge, with a changed record, with a bad log, or under a known name', () => {
       const record = { ...france.board.record!, region: 'elsewhere' };
       expect(() => france.tell(brazil, {}, ephemeralIdentity())).to.throw('one of its bridges');
-      expect(() => france.tell(brazil, { record })).to.throw('have not signed its record');
+      expect(() => france.tell(brazil, { record })).to.throw('have signed its record');
       expect(() => france.tell(brazil, { decisions: '{}' })).to.throw('decision log is invalid');
       expect(() => new Town('france').tell(brazil)).to.throw('another cluster with that name');
     });
