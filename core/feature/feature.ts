@@ -51,6 +51,8 @@ export interface Feature<State = unknown, Saved = unknown> {
   holdings?(state: State, node: Node, now: Now): Holding[];
   /** Called when the node starts to leave. Send any state that regular replication would not move. */
   onLeaving?(step: Step<State>): void;
+  /** Called at each drain command before a shutdown. Store any state that is otherwise stored only periodically. */
+  onStopping?(step: Step<State>): void;
   /** Reports the result of `keep`. A failed write is retried automatically until it succeeds or is superseded. */
   onKept?(step: Step<State>, n: number, isKept: boolean): void;
   onSigned?(step: Step<State>, n: number, signature: string): void;

@@ -2,6 +2,7 @@ import { NEVER_US, type Now } from '../kernel/time.ts';
 import type { Envelope } from '../kernel/envelope.ts';
 import { LEFT, type LEAVE } from '../schema/kinds.ts';
 import type { Node, Step } from '../directory/node.ts';
+import { saveIndexState } from '../directory/persistence.ts';
 import { countRefusal, REFUSAL_UNADMITTED } from '../base/refusals.ts';
 import { reply } from '../base/send.ts';
 import { OVERLOADED } from '../schema/outcomes.ts';
@@ -73,8 +74,12 @@ export function onLeaveCommand(step: Step, envelope: Envelope<typeof LEAVE>): vo
   node.presence.nextBeatUs = now.monoUs;
 }
 
-/** Handles the drain command before a shutdown. The node refuses new requests until restart, but stays a member. */
-export function onDrainCommand(node: Node, now: Now, { from }: Envelope): void {
+/**
+ * Handles the drain command before a shutdown. The node refuses new requests until restart, but stays a member. It also
+ * stores the counters that it otherwise stores only periodically.
+ */
+export function onDrainCommand(step: Step, { from }: Envelope): void {
+  const { node, now } = step;
   // Accept this command only from the node's owner, because only a restart can undo a drain.
   if (!node.config.orderedBy.includes(from)) {
     countRefusal(node, REFUSAL_UNADMITTED);
@@ -82,6 +87,11 @@ export function onDrainCommand(node: Node, now: Now, { from }: Envelope): void {
   }
   affiliationOf(node).isStopping = true;
   if (isStarted(node)) node.presence.nextBeatUs = now.monoUs;
+  if (node.index !== null) {
+    node.index.keepsakes.nextConductUs = now.monoUs;
+    saveIndexState(step, node.index);
+  }
+  node.hooks.onStopping(step);
 }
 
 /** Advances the departure if possible. It runs after every step of a leaving node. */

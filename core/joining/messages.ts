@@ -96,7 +96,7 @@ export const JOINING_MESSAGES: readonly Message<Step>[] = [
     class: CONTROL,
     costUs: CHECK_US + 5,
     sentBy: 'operators',
-    on: ({ node, now }, _, envelope) => onDrainCommand(node, now, envelope),
+    on: (step, _, envelope) => onDrainCommand(step, envelope),
   },
   {
     kind: kinds.LEAVE,

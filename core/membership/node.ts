@@ -29,5 +29,7 @@ export interface MembershipHooks {
   onAbsent(node: Node, peer: Peer, types: number): void;
   /** Called when this node starts to hand over its state. */
   onLeaving(step: Step): void;
+  /** Called when this node is told to drain before a shutdown. */
+  onStopping(step: Step): void;
   listHoldings(node: Node, now: Now): Holding[];
 }

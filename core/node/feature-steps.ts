@@ -124,6 +124,10 @@ export function onLeaving(step: Step): void {
   for (const feature of FEATURES) feature.onLeaving?.(new FeatureStep(feature, step));
 }
 
+export function onStopping(step: Step): void {
+  for (const feature of FEATURES) feature.onStopping?.(new FeatureStep(feature, step));
+}
+
 export function rank(step: Step, request: AnsweredRequest): Ranking | null {
   for (const feature of RANKING) {
     const ranked = feature.rank?.(new FeatureStep(feature, step), request) ?? null;

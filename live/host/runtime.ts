@@ -1,6 +1,8 @@
 /** Runs a node with its HTTP routes, console and log, for both `watershed node start` and `watershed live`. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Logger } from 'pino';
+import { apiKeysIn } from '../../core/economy/api-keys/key-status.ts';
+import { hasUnstoredCounts } from '../../core/economy/api-keys/state.ts';
 import { isDrained } from '../../core/joining/leaving.ts';
 import type { Envelope } from '../../core/kernel/envelope.ts';
 import {
@@ -36,6 +38,8 @@ import type { ScrubEvents } from '../devices/folder-scrub.ts';
 import { checkRecoverable, Recovery } from './recovery.ts';
 
 const DRAIN_POLL_MS = 50;
+/** The longest wait for the last token counts, which a node that has failed never stores. */
+const STORE_COUNTS_MS = 1_000;
 
 export interface RuntimeEvents {
   readonly scrub?: ScrubEvents;
@@ -202,8 +206,19 @@ export class NodeRuntime {
   async stop(): Promise<void> {
     this.health.close();
     this.recovery.close();
+    await this.storeCounts();
     await this.live.stop();
     for (const listener of this.listeners.splice(0)) await listener.close();
+  }
+
+  /** Stores the token counts of API keys, also if no drain came before the stop, as under `watershed live`. */
+  private async storeCounts(): Promise<void> {
+    const keys = apiKeysIn(this.live.driver.node);
+    const endMs = performance.now() + STORE_COUNTS_MS;
+    while (keys !== null && hasUnstoredCounts(keys) && performance.now() < endMs) {
+      this.console.ask(DRAIN, {}, () => true);
+      await sleep(DRAIN_POLL_MS);
+    }
   }
 
   private get expiring(): Expiring[] {

@@ -287,6 +287,24 @@ describe('§8.1 Earned trust', () => {
       expect(levelAt(rig)).to.equal(2);
     });
 
+    it('R8.1-3: an index node saves its uptime observations at a clean stop', () => {
+      const rig = new Rig(
+        [front, steward('steward', 'north', { subject: 'compute-1' }), newcomer].map((spec) => ({
+          ...spec,
+          parameters,
+        })),
+      ).start();
+      rig.advance(12 * SECOND_US);
+      const [owner] = rig.node('front').config.orderedBy;
+      rig.deliver(envelopeOf(kinds.DRAIN, owner, rig.peer('front'), {}));
+      rig.crash('front');
+      rig.advance(2 * SECOND_US);
+      rig.boot('front');
+      rig.pump();
+      rig.advance(9 * SECOND_US);
+      expect(levelAt(rig)).to.equal(2);
+    });
+
     it('R8.1-3: a restarted index node discards observations that are older than the retention period', () => {
       const often = { ...parameters, conductSaveUs: SECOND_US, conductKeptUs: SECOND_US };
       const slow = [front, steward('steward', 'north', { subject: 'compute-1' }), newcomer];

@@ -32,6 +32,7 @@ import {
 import {
   apiKeysShape,
   entryOfRecord,
+  hasUnstoredCounts,
   horizonOfEpoch,
   HOST_TYPES,
   keysOf,
@@ -166,6 +167,7 @@ export const apiKeys: Feature<ApiKeys, SavedKeyState> = {
   onLeaving(step) {
     if (step.state !== null) step.state.nextRoundUs = step.now.monoUs;
   },
+  onStopping: shareCounts,
   holdings(keys, node, now) {
     const { entries, horizonWallUs, majority } = keys;
     const { pure } = node;
@@ -250,4 +252,10 @@ function onSpend(step: KeysStep, { id, tokens }: KeySpend, { from }: Envelope): 
   if (gateway === null || entry?.grant.owner !== from) return;
   const sum = Math.min(spentAt(entry, self) + tokens, Number.MAX_SAFE_INTEGER);
   mergeKey(step, id, { grant: entry.grant, revocation: null, spent: [{ gateway: self, tokens: sum }] });
+  if (step.node.affiliation?.isStopping === true) shareCounts(step);
+}
+
+/** Stores the changed token counts without waiting for the next round, and asks the other key hosts to pull them. */
+function shareCounts(step: KeysStep): void {
+  if (step.state !== null && hasUnstoredCounts(step.state)) runRound(step, step.state, true);
 }

@@ -190,6 +190,10 @@ export function isObsolete({ state, now }: KeysStep, untilWallUs: number): boole
   return untilWallUs + KEEP_EXPIRED_US < Math.min(now.wallUs, state?.newestIssuedWallUs ?? 0);
 }
 
+export function hasUnstoredCounts({ entries }: ApiKeys): boolean {
+  return [...entries.values()].some(({ isDirty }) => isDirty);
+}
+
 /** Writes changed counters and deletes obsolete keys. */
 export function flushKeys(step: KeysStep, keys: ApiKeys): void {
   for (const [id, { grant, isDirty }] of entriesAfter(keys, 0)) {

@@ -2,7 +2,7 @@ import { expect } from 'chai';
 import { apiKeysIn } from '../../../../core/economy/api-keys/key-status.ts';
 import { KEYS_PAGE, type Page } from '../../../../core/economy/api-keys/replication.ts';
 import { DISK_FULL } from '../../../../core/schema/disk-conditions.ts';
-import { LEAVE } from '../../../../core/schema/kinds.ts';
+import { DRAIN, LEAVE } from '../../../../core/schema/kinds.ts';
 import { envelopeOf, SECOND_US } from '../../../support/rig.ts';
 import { DAY_US, KeyCluster, OWNER } from './key-cluster.ts';
 import { inEnglish } from '../../../support/reasons.ts';
@@ -26,6 +26,24 @@ describe('API keys', () => {
     rig.wait(12);
     expect(rig.statuses(kept)).to.deep.equal(everywhere('active'));
     expect(rig.statuses(revoked)).to.deep.equal(everywhere('revoked'));
+  });
+
+  it('store and share their token counts at a clean stop, including those of the last open requests', () => {
+    for (const [before, during] of [
+      [100, 0],
+      [60, 40],
+    ]) {
+      const rig = new KeyCluster();
+      const grant = rig.create('a', { quotaTokens: 100 });
+      rig.spend('a', grant, before);
+      rig.deliver(envelopeOf(DRAIN, rig.node('a').config.orderedBy[0], rig.peer('a'), {}));
+      rig.pump();
+      if (during > 0) rig.spend('a', grant, during);
+      expect(rig.statuses(grant)).to.deep.equal(everywhere('used-up'));
+      for (const name of rig.names) rig.crash(name);
+      rig.restart('a');
+      expect(rig.statusAt('a', grant)).to.equal('used-up');
+    }
   });
 
   it('rejects documents that the owner of an account did not sign', () => {
