@@ -2,17 +2,20 @@
 import { randomBytes } from 'node:crypto';
 import { nameOf } from '../../core/economy/ledger/names.ts';
 import { HOUR_US, SECOND_US } from '../../core/kernel/time.ts';
+import { VERIFIED } from '../../core/trust/attestation.ts';
 import { readCount } from '../../formats/numbers.ts';
 import { parseDuration } from '../../formats/units.ts';
 import { signHash } from '../../live/base/identity.ts';
 import { CallFailed, callSigned, fetchFrom, type Caller, outcomeOf } from '../../live/client/caller.ts';
 import { MAX_TOKENS } from '../../live/client/tariff-text.ts';
 import { formatTime } from '../../live/client/times.ts';
+import { readTrustReport } from '../../live/client/trust-view.ts';
 import { describeFirstFees, formatInvitationLink } from '../../live/client/vouchers.ts';
 import type { VoucherGateway } from '../../live/http/economy/vouchers-http.ts';
 import { PREPAID_TOKENS } from '../../sim/scenario/economy/resolve-economy.ts';
 import type { ClusterOptions } from '../connection/cluster-client.ts';
 import { counted, escapeControls, printError } from '../terminal/lines.ts';
+import { commandToSetLevel } from '../terminal/next-steps.ts';
 import { UsageError } from '../terminal/usage.ts';
 import { checkName, filterByName, labelOf } from './account-names.ts';
 import { invitationId, recordInvitation } from './invitations.ts';
@@ -71,6 +74,7 @@ export function inviteMember(name: string | undefined, options: InviteOptions): 
         `warning: the account ${labelOf(session, peer)} has this name already; to reopen an account, use watershed ledger subscribe`,
       );
     if (gateway.address === null) return;
+    await warnIfNoneVerified(gatewayUrl, caller, gateway);
     if (publicOrigin === undefined && origin !== gateway.address)
       printError(
         "warning: browsers do not trust this gateway's self-signed certificate; set users.certificateFile, or use a proxy",
@@ -81,6 +85,15 @@ export function inviteMember(name: string | undefined, options: InviteOptions): 
         'warning: the link works only once the member page is on; set users.memberPage in node.yaml, or run `watershed live` with --member-page',
       );
   });
+}
+
+/** Stays silent unless the gateway, as an index node, lists every level. The link is valid even if this check fails. */
+async function warnIfNoneVerified(url: string, { identity }: Caller, gateway: VoucherGateway): Promise<void> {
+  const report = await readTrustReport(url, identity).catch(() => null);
+  const levels = report?.nodes.map(({ listed }) => listed?.level) ?? [];
+  if (levels.length === 0 || levels.some((level) => level === undefined || level === VERIFIED)) return;
+  printError("warning: no node is verified. To trust this one with members' chats and files:");
+  printError(`  ${commandToSetLevel(gateway.name, 'verified')}`);
 }
 
 function readOrigin(text: string): string {

@@ -98,7 +98,8 @@ export function enterTariff(file: string | undefined, options: TariffOptions): P
     const isEntered = (await signAndSubmit(session, draft, options)) !== null;
     if (last !== undefined && fromWallUs !== startOfMonth(parameters, monthOf(parameters, fromWallUs)))
       printLine('The tariff starts within a month, so open accounts pay the old monthly fee for that month.');
-    if (isEntered && last === undefined && log.archive === null) printStepsAfterFirstTariff();
+    if (isEntered && last === undefined && log.archive === null)
+      printStepsAfterFirstTariff(log.genesis.operators.length);
   });
 }
 

@@ -169,6 +169,13 @@ export class BoardView {
       .sort((left, right) => left.terms.draftedWallUs - right.terms.draftedWallUs);
   }
 
+  /** Returns the trust level that an admitted node has from its admission and later rulings. */
+  levelOf(node: Peer): number {
+    const { trust, promotion } = this.agenda.levelOf(node);
+    const hasLapsed = promotion !== null && promotion.untilWallUs <= this.board.wallUs;
+    return hasLapsed ? Math.min(trust, this.board.grants.get(node)!.trust) : trust;
+  }
+
   draftItemOf({ terms, endorsements }: Draft): DraftItem {
     const hash = draftHash(terms, this.board.ids);
     const signers = endorsements.map(({ operator }) => operator);

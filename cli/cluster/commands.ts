@@ -1,10 +1,8 @@
 import { InvalidArgumentError, Option } from 'commander';
 import { parseDuration } from '../../formats/units.ts';
-import { unwrapLine } from '../../live/base/gateway-invitation.ts';
 import {
   FORCE_HELP,
   gatewayOption,
-  gatewayUrl,
   positiveNumber,
   repeatable,
   type CliCommand,
@@ -12,6 +10,7 @@ import {
 import { addObserveCommands } from './observe-commands.ts';
 import type { ClusterVerb } from './run.ts';
 import { scopeOption } from '../connection/operator-command.ts';
+import { gatewayToSave } from '../connection/saved-gateway.ts';
 
 const TEN_YEARS_US = 3_650 * 24 * 3_600_000_000;
 
@@ -234,13 +233,6 @@ export function addMembershipCommands(node: CliCommand): void {
     .yesOption()
     .examples('node leave ./lyon')
     .action(action('leave'));
-}
-
-/** Validates a value of --gateway, but keeps each invitation whole, with its certificate hash. */
-function gatewayToSave(text: string): string {
-  const line = unwrapLine(text);
-  gatewayUrl(line);
-  return line;
 }
 
 function lifetime(text: string): number {

@@ -14,6 +14,7 @@ import { endorse } from '../../core/board/batches.ts';
 import { foundCluster, type Founding } from '../../live/cluster/enrolment.ts';
 import { fingerprintOf } from '../../core/board/shapes.ts';
 import { counted, printError, printLine } from '../terminal/lines.ts';
+import { WHY_VERIFIED } from '../terminal/next-steps.ts';
 import { UsageError } from '../terminal/usage.ts';
 import { waitForBoot } from './membership.ts';
 import { readKey, readOperator } from './operator-keys.ts';
@@ -86,13 +87,18 @@ export async function found(folder: string, options: FoundOptions): Promise<numb
     printLine(`  watershed cluster invite ${folder}`);
     return 0;
   }
-  printLine(`The node's fingerprint is ${fingerprintOf(board.ids.idOf(waiting.node))}.`);
+  const fingerprint = fingerprintOf(board.ids.idOf(waiting.node));
+  printLine(`The node's fingerprint is ${fingerprint}.`);
   printLine(
     `${counted(board.authority.threshold - board.pending.length, 'operator')} must still sign its admission, through the running node:`,
   );
-  printLine('  watershed cluster sign --gateway URL --key FOLDER');
+  // The first signer has already chosen the level.
+  const isSigned = board.pending.length > 0;
+  printLine('  watershed cluster sign --gateway URL --key FOLDER \\');
+  printLine(`    --approve ${fingerprint}${isSigned ? '' : '=verified'}`);
   printLine('or offline, in a file that you pass to each operator:');
   printLine(`  watershed cluster sign --folder ${folder} --export founding.json`);
+  if (!isSigned) printLine(WHY_VERIFIED);
   return 0;
 }
 

@@ -8,6 +8,7 @@ import type { Board } from '../../core/board/board.ts';
 import { relationsOf } from '../../core/board/relations.ts';
 import { fingerprintOf, PENDING_US, type Admission, type BatchTerms } from '../../core/board/shapes.ts';
 import { escapeControls, printError, printLine } from '../terminal/lines.ts';
+import { describeAdmissionWaits } from '../terminal/next-steps.ts';
 import type { BoardView, DraftItem } from './board-access.ts';
 import { countNeeded } from '../../core/board/drafts.ts';
 import { nameOfDocument } from '../../core/economy/ledger/records.ts';
@@ -129,6 +130,7 @@ export function describeEntry({ log, facts }: BoardView, { hash, terms, reverses
 function describeCharter({ board: { cards, ids }, log }: BoardView, charter: Charter): string[] {
   const { tracks, tellers: validators, wallUs } = charter;
   const warnings = findRuleWarnings(beginChain(ids, log.genesis, charter).rules, wallUs);
+  const waits = validators.length === 1 ? describeAdmissionWaits(tracks) : null;
   return [
     ...tracks.flatMap((track) => [
       `${track.name}: ${describeTrack(track)}`,
@@ -140,6 +142,7 @@ function describeCharter({ board: { cards, ids }, log }: BoardView, charter: Cha
         `validator of ${log.callOperator(operator)}: ${cards.get(validator)?.name ?? 'unknown'} (${fingerprintOf(ids.idOf(validator))})`,
     ),
     'tariffs that are drafted after the charter need a vote',
+    ...(waits === null ? [] : [`note: ${waits}`]),
     ...warnings.map(({ message }) => `warning: ${message}`),
   ];
 }

@@ -2,10 +2,13 @@
 import type { AdmissionChoices, AgendaItem } from '../../core/board/agenda.ts';
 import { countNeeded, signersOf } from '../../core/board/drafts.ts';
 import { ClusterError, fingerprintOf, type Card } from '../../core/board/shapes.ts';
+import { nodeNamesOf } from '../../core/board/supply.ts';
 import type { Peer } from '../../core/kernel/peers.ts';
 import { PEER, TRUST_LEVELS } from '../../core/trust/attestation.ts';
+import { isRemoved } from '../../core/trust/genesis.ts';
 import { confirm, type YesOption } from '../terminal/confirm.ts';
 import { escapeControls, printLine } from '../terminal/lines.ts';
+import { commandToSetLevel } from '../terminal/next-steps.ts';
 import { UsageError } from '../terminal/usage.ts';
 import type { BoardView, Call, DraftItem } from './board-access.ts';
 import { chooseCharter, listCandidates } from './charter.ts';
@@ -82,12 +85,11 @@ export async function select(
     );
     if (item?.kind === 'admission')
       items.push(withChoices(view, listed, item, { ...choices, trust: trust ?? choices.trust }));
-    // All operators can run one command, although the last of them is needed only for the charter.
-    else if (member !== undefined && approvals.size > 1)
-      printLine(
-        `${escapeControls(member.name)} is already admitted, with the trust level ${TRUST_LEVELS[member.trust]}.`,
-      );
-    else if (item === undefined && draft === undefined && code !== 'charter')
+    else if (member !== undefined) {
+      printLine(describeAdmitted(view, member.subject, trust ?? choices.trust));
+      // All operators can run one command, although the last of them is needed only for the charter.
+      if (approvals.size === 1) throw new ClusterError('nothing was signed');
+    } else if (item === undefined && draft === undefined && code !== 'charter')
       throw new ClusterError(
         `no pending item has the code ${typed}; run the command without --approve to list the items`,
       );
@@ -112,6 +114,18 @@ export async function select(
   for (const item of combined) printItem(view, item);
   for (const draft of drafts) printDraft(view, draft);
   return { items: combined, drafts };
+}
+
+/** Explains why a node that was admitted earlier needs no signature, and how to give it the `wanted` level. */
+function describeAdmitted(view: BoardView, node: Peer, wanted: string | undefined): string {
+  const { board } = view;
+  const name = nodeNamesOf(board).get(node)!;
+  if (board.cards.get(node)?.hasLeft === true || isRemoved(board.authority, node))
+    return `${escapeControls(name)} has left or was removed, and this command cannot admit it again.`;
+  const level = TRUST_LEVELS[view.levelOf(node)];
+  const state = `${escapeControls(name)} is already admitted, with the trust level ${level}.`;
+  if (wanted === level) return state;
+  return `${state} To change the level:\n  ${commandToSetLevel(name, wanted ?? 'LEVEL')}`;
 }
 
 function candidatesOf(

@@ -146,7 +146,7 @@ export async function signItems(
     printSigned(code, missing);
     hasAdmitted ||= kind === 'admission' && missing <= 0;
   }
-  if (hasAdmitted && call !== null) printStepsAfterAdmission();
+  if (hasAdmitted && call !== null) printStepsAfterAdmission(after.board, (node) => after.levelOf(node));
   return after;
 }
 
@@ -173,7 +173,7 @@ async function signDraft(
   else if (terms.charter === null) printLine(`Signed ${code}. The entry is in the ledger.`);
   else {
     printLine(`Signed ${code}. The charter is in force.`);
-    if (authority.operators.length < 3) printStepsAfterCharter();
+    if (authority.operators.length < 3) printStepsAfterCharter(terms.charter.tracks);
   }
   return after;
 }

@@ -4,18 +4,20 @@
  */
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
-import type { Command } from 'commander';
+import { InvalidArgumentError, type Command, type Option } from 'commander';
 import { decodeText, SAVE_AS_UTF8 } from '../../formats/text-encoding.ts';
+import { acceptGatewayInvitation, unwrapLine } from '../../live/base/gateway-invitation.ts';
 import { commandLineOf } from '../terminal/command-tree.ts';
 import { gatewayUrl } from '../terminal/command.ts';
 import { readInput } from '../terminal/files.ts';
+import { printError, printNote, quoteForShell } from '../terminal/lines.ts';
 import { UsageError } from '../terminal/usage.ts';
 
 /** Holds a value of --gateway. An invitation includes the hash of the gateway's certificate. */
 export const GATEWAY_FILE = 'gateway.txt';
 
 /** A URL parser joins lines and accepts these characters, so further text would silently become part of the address. */
-const STRAY_TEXT = /[\s#;"'\u2018-\u201d]/;
+const STRAY_TEXT = /[\s#;"'`\u2018-\u201d]/;
 
 interface TargetOptions {
   readonly gateway?: string;
@@ -23,6 +25,23 @@ interface TargetOptions {
   readonly node?: string;
   readonly key?: string;
   readonly owner?: string;
+}
+
+/** Parses a value of --save-gateway. Each invitation stays whole, with its certificate hash. */
+export function gatewayToSave(text: string): string {
+  gatewayUrl(text);
+  // Only an invitation is long enough to have been wrapped on its way.
+  const line = text
+    .split(',')
+    .map((one) => (acceptGatewayInvitation(one) === one ? one.trim() : unwrapLine(one)))
+    .join(',');
+  if (hasStrayText(line))
+    throw new InvalidArgumentError('Expected an address without spaces, quotes or comments.');
+  return line;
+}
+
+function hasStrayText(line: string): boolean {
+  return line.split(',').some((address) => STRAY_TEXT.test(address.trim()));
 }
 
 /** Makes every command that has --gateway fall back on the gateway in its key folder. */
@@ -38,14 +57,19 @@ export function useSavedGateways(root: Command): void {
 }
 
 async function useUnlessTargeted(command: Command, file: string): Promise<void> {
-  if (!(await hasTarget(command))) command.setOptionValueWithSource('gateway', readGateway(file), 'config');
+  if (await namesTarget(command)) return;
+  const local = federationOptionOf(command) === undefined ? null : await findLocalFederation();
+  if (local === null) return void command.setOptionValueWithSource('gateway', readGateway(file), 'config');
+  printNote(`using the federation in ${local}, not this key's saved gateway.`);
+  printError('To reach the saved gateway, add:');
+  console.error(`  --gateway "$(cat ${quoteForShell(file)})"`);
 }
 
 function readGateway(file: string): string {
   const decoded = decodeText(readInput(file));
   if ('error' in decoded) throw new UsageError(`${file}: ${decoded.error}: ${SAVE_AS_UTF8}`);
   const text = decoded.text.trim();
-  if (text.split(',').some((address) => STRAY_TEXT.test(address.trim())))
+  if (hasStrayText(text))
     throw new UsageError(
       `${file} holds no gateway; it must be one line, without quotes or comments, and with commas between several gateways`,
     );
@@ -58,19 +82,26 @@ function readGateway(file: string): string {
   }
 }
 
-/** Returns true if the command would reach a node, or work on a file, without --gateway. */
-async function hasTarget(command: Command): Promise<boolean> {
+/** Returns true if the command's arguments or options name a node, a federation or a file to work on. */
+async function namesTarget(command: Command): Promise<boolean> {
   const { ADDRESS_PATTERN, isNodeFolder } = await import('./targets.ts');
-  const { findRunningFederation, readNodes } = await import('../../live/pilot/federation-file.ts');
   const { folder, node } = command.opts<TargetOptions>();
   if (folder !== undefined) return true;
   if (node !== undefined && (ADDRESS_PATTERN.test(node) || isNodeFolder(node))) return true;
   if (isTargetedByArgument(command, isNodeFolder)) return true;
-  const federation = command.options.find(({ long }) => long === '--federation');
-  if (federation === undefined) return false;
-  if (command.getOptionValue(federation.attributeName()) !== undefined) return true;
+  const federation = federationOptionOf(command);
+  return federation !== undefined && command.getOptionValue(federation.attributeName()) !== undefined;
+}
+
+function federationOptionOf(command: Command): Option | undefined {
+  return command.options.find(({ long }) => long === '--federation');
+}
+
+/** Returns the folder of the federation that `watershed live` runs in runs/, or null. */
+async function findLocalFederation(): Promise<string | null> {
+  const { findRunningFederation, readNodes } = await import('../../live/pilot/federation-file.ts');
   const local = findRunningFederation('runs');
-  return local !== null && readNodes(local) !== null;
+  return local !== null && readNodes(local) !== null ? local : null;
 }
 
 function isTargetedByArgument(command: Command, isNodeFolder: (word: string) => boolean): boolean {

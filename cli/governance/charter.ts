@@ -11,6 +11,7 @@ import { ClusterClient, isReachable, keyFolder, type ClusterOptions } from '../c
 import { describeTrack } from './format.ts';
 import { escapeControls, printLine } from '../terminal/lines.ts';
 import { readJsonInput, writeOutput } from '../terminal/files.ts';
+import { describeAdmissionWaits } from '../terminal/next-steps.ts';
 import { UsageError } from '../terminal/usage.ts';
 import { describeVotesNeeded } from './vote-counts.ts';
 import { findCancelledTariff } from '../../core/economy/ledger/validation.ts';
@@ -91,6 +92,8 @@ function describeCharter({ log, charter, signers, isSigned }: CharterDraft, file
     printLine(`    ${describeVotesNeeded(track, charter.tellers.length)}`);
     for (const warning of findShareWarnings(track)) printLine(`    warning: ${warning}`);
   }
+  const waits = charter.tellers.length === 1 ? describeAdmissionWaits(charter.tracks) : null;
+  if (waits !== null) printLine(`  note: ${waits}`);
   const { rules } = beginChain(log.ids, log.genesis, charter);
   for (const { message } of findRuleWarnings(rules, charter.wallUs)) printLine(`  warning: ${message}`);
   for (const { operator, teller: validator } of charter.tellers)

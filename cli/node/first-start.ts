@@ -13,7 +13,11 @@ import { SETTINGS_FILE } from '../../live/folder/settings.ts';
 import type { NodeRuntime } from '../../live/host/runtime.ts';
 import { foundIn, readFounding, type FoundOptions } from '../cluster/found.ts';
 import { readLine } from '../cluster/membership.ts';
-import { printStepsAfterAdmission, printStepsAfterApplication } from '../terminal/next-steps.ts';
+import {
+  printStepsAfterAdmission,
+  printStepsAfterApplication,
+  printStepsAfterFounding,
+} from '../terminal/next-steps.ts';
 import { escapeControls, printError, printNote } from '../terminal/lines.ts';
 import { UsageError } from '../terminal/usage.ts';
 import { createNode, type InitOptions } from './init.ts';
@@ -110,6 +114,9 @@ function printNextSteps({ live, users }: NodeRuntime, { invitations = 0 }: Start
   for (let i = 0; i < invitations; i++) console.error(invite(replica, {}).line);
   const fingerprint = fingerprintOf(live.identity.id);
   printError(`\nThis node's fingerprint is ${fingerprint}.`);
-  if (replica.board.grants.has(live.driver.node.self)) printStepsAfterAdmission();
+  const { board } = replica;
+  if (board.grants.has(live.driver.node.self))
+    printStepsAfterAdmission(board, (node) => board.grants.get(node)!.trust);
+  else if (replica.isFounding) printStepsAfterFounding(fingerprint);
   else printStepsAfterApplication(fingerprint);
 }

@@ -11,6 +11,7 @@ import type { Peer } from '../../core/kernel/peers.ts';
 import { NEVER_US } from '../../core/kernel/time.ts';
 import { signHash } from '../base/identity.ts';
 import { CallFailed, rejection, type Caller, type NodeCard } from './caller.ts';
+import { describeChange } from './change-text.ts';
 import type { DecisionLog } from './decision-log.ts';
 import { codeOf, explain } from '../../core/wording/reason.ts';
 import { endorse } from '../../core/governance/log/continuation.ts';
@@ -93,10 +94,16 @@ export class Operator {
         `there is no track ${name}; the tracks are ${rules.tracks.map((one) => one.name).join(', ')}`,
       );
     const decides = errors.find(({ track }) => changes.every(({ what }) => mayDecide(track, what)));
+    if (decides !== undefined) throw new CallFailed(explain(decides.fault!));
+    const suitable = rules.tracks.find((track) => changes.every(({ what }) => mayDecide(track, what)));
+    if (suitable === undefined && errors.length > 1)
+      throw new CallFailed('no single track covers all these changes: split them into several proposals');
+    const { track } = errors[0]!;
+    const stray = changes.find(({ what }) => !mayDecide(track, what))!;
+    const remedy =
+      suitable === undefined ? 'no single track covers this proposal' : `the track ${suitable.name} can`;
     throw new CallFailed(
-      (decides?.fault ?? errors.length === 1)
-        ? explain((decides ?? errors[0]!).fault!)
-        : 'no single track covers all these changes: split them into several proposals',
+      `the track ${track.name} cannot decide "${describeChange(stray, this.log)}"; ${remedy}`,
     );
   }
 

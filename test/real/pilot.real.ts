@@ -73,7 +73,7 @@ describe("the operator's guide @ollama", function () {
   /** Starts a new node, and returns the text that it prints for people to pass on. */
   async function createNode(name: NodeName, variables: Variables) {
     await startNode(name, variables);
-    await logged(name, 'They append =verified');
+    await logged(name, '=verified');
     const { output } = nodes.get(name)!;
     return {
       fingerprint: /cluster sign --approve ([\w-]+)/.exec(output)![1]!,
@@ -166,7 +166,9 @@ describe("the operator's guide @ollama", function () {
     });
 
   it('sets a tariff, and grows to three operators under a charter with the default rules', async () => {
-    expect((await step('ledger tariff')).output).to.contain('watershed cluster sign --approve charter');
+    const { output: hint } = await step('ledger tariff');
+    const waivers = /--rule .*/.exec(guide.remaining[0]!.line)![0];
+    expect(hint).to.contain('watershed cluster sign --approve charter').and.contain(waivers);
     expect((await step('--approve charter')).output).to.match(/charter is in force[^]*watershed cluster key/);
     const keys: Variables = {};
     for (const name of ['BO', 'CY']) {

@@ -23,6 +23,15 @@ async function gatewayOf(line: string): Promise<string | undefined> {
   return command.opts<{ gateway?: string }>().gateway;
 }
 
+/** Returns what is printed to stderr before a command's action would run. */
+async function stderrOf(line: string): Promise<string> {
+  const { error } = console;
+  const lines: string[] = [];
+  console.error = (text: string) => void lines.push(text);
+  await gatewayOf(line).finally(() => (console.error = error));
+  return lines.join(' ');
+}
+
 describe('a gateway that is saved in a key folder', () => {
   const start = process.cwd();
   let folder: string;
@@ -71,6 +80,17 @@ describe('a gateway that is saved in a key folder', () => {
     writeFileSync('runs/live/federation.json', '{ "nodes": [] }');
     expect(await gatewayOf('decisions --key me')).to.equal(undefined);
     expect(await gatewayOf('cluster sign --key me')).to.equal(SAVED);
+  });
+
+  it('is named in a note if a federation on this machine takes its place', async () => {
+    mkdirSync('runs/live', { recursive: true });
+    writeFileSync('runs/live/federation.json', '{ "nodes": [] }');
+    for (const line of ['decisions --key me', 'ledger accounts --key me', 'account --owner me'])
+      expect(await stderrOf(line), line).to.match(
+        /note: .*runs\/live.* --gateway "\$\(cat me\/gateway.txt\)"/,
+      );
+    for (const line of ['decisions --key me --federation runs/live', 'decisions', 'cluster sign --key me'])
+      expect(await stderrOf(line), line).to.equal('');
   });
 
   it('gives way to --gateway, which is never saved', async () => {
@@ -128,9 +148,17 @@ describe('a gateway that is saved in a key folder', () => {
     findSubcommand(findSubcommand(program, 'cluster')!, 'key')!.configureOutput({
       writeErr: () => undefined,
     });
-    const words = ['cluster', 'key', 'new', '--save-gateway', 'watershed-gateway:cut'];
-    const error = await program.parseAsync(words, { from: 'user' }).catch((thrown: Error) => thrown);
-    expect((error as Error).message).to.contain('Expected the whole line');
-    expect(existsSync('new')).to.equal(false);
+    for (const [text, message] of [
+      ['watershed-gateway:cut', 'Expected the whole line'],
+      ['http://local host', 'Expected an address'],
+      ['localhost\nother', 'without spaces, quotes or comments'],
+      [`${SAVED}/ # paris`, 'without spaces, quotes or comments'],
+      [`${OTHER},${SAVED}#paris`, 'without spaces, quotes or comments'],
+    ]) {
+      const words = ['cluster', 'key', 'new', '--save-gateway', text];
+      const error = await program.parseAsync(words, { from: 'user' }).catch((thrown: Error) => thrown);
+      expect((error as Error).message, text).to.contain(message);
+      expect(existsSync('new')).to.equal(false);
+    }
   });
 });

@@ -108,7 +108,7 @@ export class Year {
     if (name === undefined) return this.machines.run(machine, line, this.variables, code);
     const job = this.machines.start(machine, line, this.variables);
     this.nodes.set(name, { machine, job });
-    const awaited = line.includes('--region') ? 'They append =verified' : '"msg"';
+    const awaited = line.includes('--region') ? '=verified' : '"msg"';
     await soon(`${name} starts`, () => void expect(job.output).to.contain(awaited));
     return job;
   }
