@@ -69,18 +69,8 @@ export function isHeader(cells: readonly string[]): boolean {
   return keys.some((key) => DATE_KEYS.has(key)) && keys.some((key) => AMOUNT_KEYS.has(key));
 }
 
-/** Throws DataError if the row that was taken for the header is a payment. */
-export function checkHeader(cells: readonly string[], line: number): void {
-  if (cells.every((cell) => parseDay(cell) === null)) return;
-  throw new DataError(
-    line,
-    'this row has a date, so it is not a header; add a line above the first payment that names each column, e.g. Date, Name, Amount and Reference',
-  );
-}
-
 /** Throws DataError if a necessary column is missing or ambiguous. */
 export function findLayout(table: CsvTable, options: ColumnOptions, banks: readonly BankRule[]): Layout {
-  checkHeader(table.columns, table.headerLine);
   const columns = listColumns(table);
   const key = layoutKey(columns.map(({ label }) => label));
   const rule = banks.find((bank) => layoutKey(Object.keys(bank.columns)) === key);

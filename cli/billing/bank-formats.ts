@@ -11,6 +11,9 @@ const OTHER_FORMATS: readonly (readonly [name: string, pattern: RegExp])[] = [
   ['an OFX statement', /^(OFXHEADER:|<[^]*<OFX>)/],
   ['an XML or HTML file', /^<(\?xml|!doctype|html|table|document)/i],
   ['an MT940 statement', /(^|[\r\n]):20:[^]*[\r\n]:25:/],
+  ['a JSON file', /^(\[\s*[[{\]]|\{\s*[\r\n])/],
+  // An object on one line that holds a list of records. JSON Lines is read as a table.
+  ['a JSON file', /^\{(?=.*\[\s*\{).*\s*$/],
   ['a QIF statement', /^!(Type:|Account)/i],
 ];
 

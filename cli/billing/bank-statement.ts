@@ -10,14 +10,8 @@ import {
   type Timestamp,
 } from '../../sim/scenario/data/timestamps.ts';
 import { BALANCE, currencyNamed, parseDay, readAmounts } from './bank-cells.ts';
-import {
-  checkHeader,
-  findLayout,
-  isHeader,
-  listHeaderNames,
-  type ColumnOptions,
-  type Layout,
-} from './bank-columns.ts';
+import { findLayout, isHeader, listHeaderNames, type ColumnOptions, type Layout } from './bank-columns.ts';
+import { checkHeader, checkRows, findHeaderError } from './bank-header.ts';
 import { createMarkerReader, mergeMarkerValues } from './bank-markers.ts';
 import type { BankRule, Role } from './bank-rules.ts';
 
@@ -69,13 +63,12 @@ export function readStatement(
   options: StatementOptions = {},
   banks: readonly BankRule[] = [],
 ): Statement {
-  // The CSV reader would take a single payment for a header, and ask for data.
-  if (!/[\r\n]/.test(csv.trim())) checkHeader(csv.split(/["\t;|,]/), 1);
-  const headerNames = listHeaderNames(options, banks);
-  const table = readCsv(csv, { headerNames, maxRows: MAX_ROWS, allowsBlankLastName: true });
+  const table = readTable(csv, listHeaderNames(options, banks));
   if (table.columns.length > MAX_COLUMNS)
     throw new DataError(table.headerLine, `there are more than ${MAX_COLUMNS} columns; export fewer`);
+  checkHeader(csv, table);
   const layout = findLayout(table, options, banks);
+  if (!table.isJson) checkRows(csv, table, layout);
   const notation: Notation = {
     ...mergeMarkerValues(layout, options),
     dates: options.dates ?? layout.rule?.dates,
@@ -90,6 +83,15 @@ export function readStatement(
   for (const row of table.footer)
     statement.others.push({ ...row, payer: '', text: '', state: 'ignored', reasons: ['footer'] });
   return statement;
+}
+
+function readTable(csv: string, headerNames: readonly string[]): CsvTable {
+  try {
+    return readCsv(csv, { headerNames, maxRows: MAX_ROWS, allowsBlankLastName: true });
+  } catch (error) {
+    if (!(error instanceof DataError) || error.line === 0) throw error;
+    throw findHeaderError(csv, error.line) ?? error;
+  }
 }
 
 function readRows(

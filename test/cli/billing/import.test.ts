@@ -18,6 +18,14 @@ function read(csv: string, options?: StatementOptions): string[] {
   ];
 }
 
+function refusalOf(csv: string): string {
+  try {
+    return `not refused: ${read(csv).join(', ')}`;
+  } catch (error) {
+    return (error as Error).message;
+  }
+}
+
 describe('a bank statement', () => {
   const PAID = '2026-03-02 1200.5 Ann Lee';
   const FILES: Record<string, [csv: string, ...others: string[]]> = {
@@ -109,12 +117,90 @@ describe('a bank statement', () => {
       expect(() => read(csv)).to.throw(/add a line above the first payment[^-]*$/);
   });
 
+  it('is read after the suggested header is added, whatever its separator', () => {
+    for (const separator of [';', ',', '\t', '|'])
+      for (const cells of [
+        ['02.03.2026', 'Ann Lee', '"1200,50"', 'fee'],
+        ['"02.03.2026"', '"1200.50"', '"*"', '""', '"Ann Lee"'],
+      ]) {
+        const row = cells.join(separator);
+        const header = refusalOf(row).split('\n').at(-1)!;
+        expect(header.split(separator), header).to.have.length(cells.length);
+        expect(read(`${header}\n${row}`, { dates: 'day-first' })).to.deep.equal([PAID]);
+      }
+  });
+
+  it('gets no suggestion for the amount if several columns have numbers', () => {
+    expect(refusalOf('2026-03-02,1001,14.00,2.50,Ann')).to.match(/\nDate,Column2,Column3,Column4,Name$/);
+  });
+
+  const HEADER = 'Date,Name,Amount,Reference';
+  const OTHER_SEPARATOR = /^line 1: .*commas, but line 2 .*semicolons.*\nDate;Name;Amount;Reference$/;
+  const MISFITS: Record<string, [header: string, row: string, message: RegExp]> = {
+    'another separator': [HEADER, '02.03.2026;Ann;14.00;fee', OTHER_SEPARATOR],
+    'another separator and decimal commas': [HEADER, '02.03.2026;Ann;14,00;fee', OTHER_SEPARATOR],
+    'another separator and as many commas': [HEADER, '02.03.2026;Lee, Ann;14,50;fee, May', OTHER_SEPARATOR],
+    'another separator and quotes': [HEADER, '"02.03.2026";"Ann";"14,00";"fee"', OTHER_SEPARATOR],
+    tabs: ['Date;Name;Amount', '02.03.2026\tAnn\t14,00', /semicolons, but line 2 .*tabs/],
+    spaces: [HEADER, '02.03.2026 Ann 14.00 fee', /^line 2: .*not separated by commas/],
+    'quotes around the whole row': [
+      HEADER,
+      '"02.03.2026,Ann,14.00,fee"',
+      /^line 2: .*not separated by commas/,
+    ],
+    'more columns': [
+      HEADER,
+      '"03/02/2026","14.00","*","","ANN LEE"',
+      /^line 1: .*4 columns, but line 2 has 5.*\nDate,Amount,Column3,Column4,Name$/,
+    ],
+    'more columns than unknown names': [
+      'Fecha;Nombre;Importe',
+      '02.03.2026;Ann;5;fee',
+      /^line 1: .*3 columns/,
+    ],
+    'fewer columns, which shifts the amount': [
+      'Date,Name,IBAN,Amount,Reference',
+      '2026-03-02,Ann,14.00,1001',
+      /^line 1: .*5 columns, but line 2 has 4/,
+    ],
+    'fewer columns, which hides the amount': [
+      'Date,Name,IBAN,Reference,Amount',
+      '2026-03-02,Ann,fee,14.00',
+      /^line 1: .*5 columns, but line 2 has 4/,
+    ],
+    'an unquoted decimal comma': [HEADER, '2026-03-02,Ann,14,50,', /^line 1: .*line 2 has 5.*quotes/],
+  };
+  for (const [name, [header, row, message]] of Object.entries(MISFITS))
+    it(`is refused if its rows have ${name}`, () => {
+      for (const count of [1, 2, 5]) expect(refusalOf(header + `\n${row}`.repeat(count))).to.match(message);
+    });
+
+  it('is refused with no new header if only a later row has another separator', () => {
+    const csv = `${HEADER}\n2026-03-02,Ann,5,fee\n2026-03-02,Bo,5,fee\n02.03.2026;Cy;14,00;fee`;
+    expect(refusalOf(csv)).to.match(/^line 4: .*commas, but this row .*semicolons; correct the row[^\n]*$/);
+  });
+
+  it('is read if its rows only omit or add empty cells at the end, or if it is JSON Lines', () => {
+    for (const csv of [
+      `${HEADER}\n2026-03-02,Ann Lee,1200.5`,
+      'Date,Name,IBAN,Amount,Reference\n2026-03-02,Ann Lee,DE02120300000000202051,1200.5',
+      `${HEADER}\n2026-03-02,Ann Lee,1200.5,fee,`,
+      `${HEADER},\n2026-03-02,Ann Lee,1200.5,fee`,
+      `${HEADER}\n2026-03-02,Ann Lee,1200.5,"fee\n02.03.2026;Bo;5"`,
+      '{"date":"2026-03-02","name":"Ann Lee","amount":1200.5}',
+    ])
+      expect(read(csv), csv).to.deep.equal([PAID]);
+    expect(read(`${HEADER}\nNo transactions since 02.03.2026`)).to.deep.equal(['no amount']);
+  });
+
   for (const [format, text] of Object.entries({
     CAMT: '<?xml version="1.0"?>\n<Document xmlns="urn:iso:std:iso:20022:tech:xsd:camt.053.001.02">',
     MT940: '\r\n:20:STARTUMSE\r\n:25:10020030/1234567\r\n:61:2603020302CR12,00NTRFNONREF\r\n',
     OFX: 'OFXHEADER:100\nDATA:OFXSGML\n\n<OFX>',
     QIF: '!Type:Bank\nD03/02/2026\nT12.00\n^',
     HTML: '<html><table><tr><td>Date',
+    JSON: '[{"date":"2026-03-02","name":"Ann","amount":10}]',
+    'JSON file': '{"account":"DE02","transactions":[{"date":"2026-03-02","amount":10}]}',
     PDF: '%PDF-1.7\n%âãÏÓ',
   }))
     it(`is refused in ${format}, with the advice to export CSV`, () => {
