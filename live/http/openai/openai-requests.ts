@@ -100,7 +100,7 @@ export function chatRequest(
     sampling: readSampling(fields, readFlag(fields['logprobs'], 'logprobs') ? (top ?? 0) : top),
     upstream: readUpstreamFields(fields),
   };
-  return generationRequest(fields, task, readInteger(fields, limitField, MAX_TOKENS) ?? 0);
+  return generationRequest(fields, task, readTokenLimit(fields, limitField) ?? 0);
 }
 
 export function readCompletionRequest(body: unknown): ApiRequest {
@@ -117,11 +117,7 @@ export function readCompletionRequest(body: unknown): ApiRequest {
     sampling: readSampling(fields, readInteger(fields, 'logprobs', MAX_TOP_LOGPROBS, 0)),
     upstream: readUpstreamFields(fields),
   };
-  return generationRequest(
-    fields,
-    task,
-    readInteger(fields, 'max_tokens', MAX_TOKENS) ?? DEFAULT_COMPLETION_TOKENS,
-  );
+  return generationRequest(fields, task, readTokenLimit(fields, 'max_tokens') ?? DEFAULT_COMPLETION_TOKENS);
 }
 
 export function readEmbeddingRequest(body: unknown): ApiRequest {
@@ -164,6 +160,14 @@ function generationRequest(fields: Fields, task: Task, maxTokens: number): ApiRe
     isBase64: false,
     cacheScope: JSON.stringify([user, cacheKey, fields['safety_identifier']]),
   };
+}
+
+/** The limit is only a ceiling, so one above the maximum counts as the maximum. Some clients send the model's context. */
+function readTokenLimit(fields: Fields, param: string): number | undefined {
+  const limit = fields[param] as number | undefined;
+  if (limit === undefined) return undefined;
+  if (!Number.isInteger(limit) || limit < 1) throw invalidValue(param, 'must be an integer of at least 1');
+  return Math.min(limit, MAX_TOKENS);
 }
 
 function readModel({ model }: Fields): string {

@@ -5,6 +5,8 @@ import {
   readCompletionRequest,
   readEmbeddingRequest,
 } from '../../../../live/http/openai/openai-requests.ts';
+import { RecentItems } from '../../../../live/http/openai/recent-items.ts';
+import { readResponsesRequest } from '../../../../live/http/openai/responses-request.ts';
 
 const CHAT = { model: 'a/b', messages: [{ role: 'user', content: 'Hello' }] };
 
@@ -20,6 +22,27 @@ describe('reading OpenAI requests', () => {
       stop: null,
     };
     expect(readChatRequest({ ...CHAT, ...defaults })).to.deep.equal(readChatRequest(CHAT));
+  });
+
+  it('reads a token limit above 1,000,000 as 1,000,000, on every route', () => {
+    const readers = [
+      (limit: unknown) => readChatRequest({ ...CHAT, max_tokens: limit }),
+      (limit: unknown) => readChatRequest({ ...CHAT, max_completion_tokens: limit }),
+      (limit: unknown) => readCompletionRequest({ model: 'a/b', prompt: 'a', max_tokens: limit }),
+      (limit: unknown) =>
+        readResponsesRequest(
+          { model: 'a/b', input: 'a', max_output_tokens: limit },
+          new RecentItems().of('caller'),
+        ),
+    ];
+    for (const read of readers) {
+      expect(read(999_999).maxTokens).to.equal(999_999);
+      for (const limit of [1_000_001, 1_048_576, 2 ** 63]) {
+        expect(read(limit).maxTokens).to.equal(1_000_000);
+        expect(read(limit).task).to.deep.equal(read(1_000_000).task);
+      }
+      for (const limit of [0, -1, 1_048_576.5, '1048576']) expect(() => read(limit)).to.throw(ApiError);
+    }
   });
 
   it('R5.3-7: drops fields that cannot change the answer', () => {
