@@ -15,13 +15,16 @@ export function printMoney({ money, fifths = [], monthlyBill }: Summary, say: (l
   }
   if (money === undefined) return;
   const clusters = [...new Set(money.map(({ cluster }) => cluster))];
-  say('Money');
+  const currencies = [...new Set(money.map(({ currency }) => currency))].filter(Boolean);
+  const isMixed = currencies.length > 1;
+  say(currencies.length === 1 ? `Money, ${currencies[0]}` : 'Money');
   const rows = clusters.slice(0, MOST_CLUSTERS).map((cluster) => {
     const months = money.filter((month) => month.cluster === cluster);
     const sum = (of: (month: MoneyReport) => number): number =>
       months.reduce((all, month) => all + of(month), 0);
     return [
       cluster,
+      ...(isMixed ? [months.at(-1)!.currency] : []),
       whole(sum(({ incomeMicros }) => incomeMicros)),
       whole(sum(({ spentMicros }) => paidOut(spentMicros))),
       whole(sum(({ leakageMicros }) => leakageMicros)),
@@ -30,7 +33,7 @@ export function printMoney({ money, fifths = [], monthlyBill }: Summary, say: (l
       whole(months.at(-1)!.cashMicros),
     ];
   });
-  const heads = ['', 'income', 'spent', 'leakage', 'overdue', 'from peers', 'cash'];
+  const heads = ['', ...(isMixed ? [''] : []), 'income', 'spent', 'leakage', 'overdue', 'from peers', 'cash'];
   for (const line of alignColumns([heads, ...rows], 78)) say(`  ${line}`);
   if (clusters.length > MOST_CLUSTERS) say(`  and ${clusters.length - MOST_CLUSTERS} more, in summary.json`);
   if (fifths.length > 0) printQuintiles(fifths, say);

@@ -6,6 +6,7 @@ import type { LineCounts } from '../../sim/record/files.ts';
 import { formatDuration } from '../../formats/units.ts';
 import { alignColumns, clip, counted, formatNumber, wrap, type Say } from '../terminal/lines.ts';
 import { printVerdict, printWarnings, repeatFailure } from '../terminal/verdict.ts';
+import { printFaults } from './fault-report.ts';
 import { printMoney } from './money-report.ts';
 import { printServing } from './serving-report.ts';
 import { printFinalState, type FinalState } from './outcomes.ts';
@@ -24,7 +25,12 @@ export interface SavedSummary extends Summary {
 /** Prints the report of `run`: the verdict, then the results, then how the run was made and where it is stored. */
 export function printSummary(
   summary: SavedSummary,
-  { about, durationUs, expectations }: Pick<ResolvedScenario, 'about' | 'durationUs' | 'expectations'>,
+  {
+    about,
+    durationUs,
+    expectations,
+    faults,
+  }: Pick<ResolvedScenario, 'about' | 'durationUs' | 'expectations' | 'faults'>,
   path: string,
   { verbose = false }: { readonly verbose?: boolean } = {},
 ): void {
@@ -53,7 +59,7 @@ export function printSummary(
   if (hasRequests) printLatencies(summary, say);
   printServing(summary, say);
   printMetrics(summary, say);
-  printFaults(summary, say);
+  printFaults(summary, faults, say);
   printSinglePoints(summary, say);
   if (verbose) printProtocolCounters(summary, say);
   printSimplifications(summary, say);
@@ -185,10 +191,12 @@ function printLatencies(summary: Summary, say: Say): void {
       formatPercentiles(byPhase[phase]),
     ),
   ]);
+  const overall = formatPercentiles(summary.latencyMs);
   if (hasFaults) rows.unshift(['', ...SHOWN_PHASES.map(([, heading]) => heading)]);
-  rows.push(['all requests', formatPercentiles(summary.latencyMs)]);
+  else rows.push(['all requests', overall]);
   say("Latency, seconds: p50 / p95 / p99, by the user's home region");
   for (const line of alignColumns(rows, 78)) say(`  ${line}`);
+  if (hasFaults) say(`  all requests, over the whole run: ${overall}`);
   say();
 }
 
@@ -203,20 +211,6 @@ function formatPercentiles({ p50, p95, p99 }: Latencies): string {
   if (p50 === null || p95 === null || p99 === null) return '–';
   const digits = (ms: number): number => (ms < 1_000 ? 2 : ms < 100_000 ? 1 : 0);
   return [p50, p95, p99].map((ms) => (ms / 1000).toFixed(digits(ms))).join(' / ');
-}
-
-function printFaults({ faults }: Summary, say: Say): void {
-  if (faults.length === 0) return;
-  say('Faults');
-  for (const { label, fired, affected } of faults) {
-    const became = fired === 0 ? 'never fired' : `affected ${formatNumber(affected)}`;
-    say(`  ${clip(label, 56).padEnd(57)}${became}`);
-  }
-  if (faults.some(({ label }) => label.includes('cutLink '))) {
-    say('  For cutLink, "affected" counts the pairs of regions whose latency changed,');
-    say('  plus the messages dropped for lack of a path. It does not count requests.');
-  }
-  say();
 }
 
 function row(name: string, count: number, total: number): string {

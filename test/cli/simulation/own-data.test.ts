@@ -42,7 +42,7 @@ describe('your own data on the command line', function () {
     for (const [name, text] of Object.entries(files)) write(name, text);
     const { status, stdout } = watershed('run', 'replay.yaml');
     expect(status).to.equal(0);
-    expect(stdout).to.match(/affected 1\n.*counts the pairs of regions whose latency changed/);
+    expect(stdout).to.match(/ 1 route or message\n.*routes are the pairs of regions whose latency changed/);
     for (const name of Object.keys(files)) rmSync(join(folder, name));
     expect(watershed('tables', 'runs/replay-1')).to.include({ status: 0, stderr: '' });
     const { columns, rows } = readCsv(

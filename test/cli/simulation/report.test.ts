@@ -1,4 +1,5 @@
 import { expect } from 'chai';
+import { printMoney } from '../../../cli/simulation/money-report.ts';
 import { printSummary } from '../../../cli/simulation/report.ts';
 import { printFinalState, type FinalState } from '../../../cli/simulation/outcomes.ts';
 import { loadScenario } from '../../../sim/run/load.ts';
@@ -66,18 +67,36 @@ describe('the report of a run', () => {
     expect(text).to.match(/Discovery\n {2}directories +\d+ listed, 1 removed/);
   });
 
+  it('gives each fault its time and the unit of its count, and keeps the whole run out of the phases', () => {
+    const text = linesOf({ kind: 'crash', ...at(10, 25) }, { kind: 'pause', ...at(30, 32) }).join('\n');
+    expect(text).to.match(/^ +10–25 s {2}crash \S+ +1 node\n +30–32 s {2}pause \S+ +1 node$/m);
+    expect(text).to.match(/^ {2}all requests, over the whole run: [\d.]+ \//m);
+  });
+
+  it('names the currency of each cluster if they differ', () => {
+    const month = { incomeMicros: 0, spentMicros: {}, leakageMicros: 0, arrearsMicros: 0, cashMicros: 0 };
+    const money = [
+      { ...month, cluster: 'france', currency: 'EUR' },
+      { ...month, cluster: 'japan', currency: 'JPY' },
+    ];
+    const lines: string[] = [];
+    printMoney({ money } as unknown as Summary, (line = '') => lines.push(line));
+    expect(lines.join('\n')).to.match(/^Money\n.*\n +france +EUR .*\n +japan +JPY /);
+  });
+
   itLong('fits a hundred nodes and an intercontinental partition in 80 columns', () => {
     const lines = linesOfRun(briefQuickstart());
     expect(lines.filter((line) => [...line].length > 80)).to.deep.equal([]);
     const text = lines.join('\n');
     expect(text).to.match(/before +during faults +after\n/);
-    expect(text).to.match(/cut france, germany ↔ us-east, us-west, brazil +affected \d/);
+    expect(text).to.match(/cut france, germany ↔ us-east, us-west, brazil +[\d,]+ messages/);
   });
 
   it('fits cash flows and answers by income quintile in 80 columns', () => {
     const lines = linesOfRun(loadScenario('scenarios/dear-tariff.yaml'));
     expect(lines.filter((line) => line.length > 80)).to.deep.equal([]);
     const text = lines.join('\n');
+    expect(text).to.match(/^Money, EUR$/m);
     const [, row] = /income +spent +leakage +overdue +from peers +cash\n +france +(.*)/.exec(text)!;
     const [paid, spent, abroad, overdue, settled, cash] = row.replaceAll(',', '').split(/ +/).map(Number);
     expect([abroad, overdue, settled]).to.deep.equal([0, 0, 0]);
