@@ -134,8 +134,10 @@ function suggestHeader({ separator, cells }: SplitLine): string {
     [amounts.length === 1 ? amounts[0] : -1, 'Amount'],
     [date, 'Date'],
   ]);
-  const header = cells.map((_, i) => names.get(i) ?? `Column${i + 1}`).join(separator);
-  return `e.g. with this line (check each name against your rows):\n${header}`;
+  // Error messages cannot contain control characters.
+  const shown = separator === '\t' ? '<Tab>' : separator;
+  const header = cells.map((_, i) => names.get(i) ?? `Column${i + 1}`).join(shown);
+  return `e.g. with this line (check each name against your rows): ${header}`;
 }
 
 /** Splits a line with the first separator that yields a date. */

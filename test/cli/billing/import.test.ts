@@ -124,18 +124,18 @@ describe('a bank statement', () => {
         ['"02.03.2026"', '"1200.50"', '"*"', '""', '"Ann Lee"'],
       ]) {
         const row = cells.join(separator);
-        const header = refusalOf(row).split('\n').at(-1)!;
+        const header = refusalOf(row).split(' ').at(-1)!.replaceAll('<Tab>', '\t');
         expect(header.split(separator), header).to.have.length(cells.length);
         expect(read(`${header}\n${row}`, { dates: 'day-first' })).to.deep.equal([PAID]);
       }
   });
 
   it('gets no suggestion for the amount if several columns have numbers', () => {
-    expect(refusalOf('2026-03-02,1001,14.00,2.50,Ann')).to.match(/\nDate,Column2,Column3,Column4,Name$/);
+    expect(refusalOf('2026-03-02,1001,14.00,2.50,Ann')).to.match(/ Date,Column2,Column3,Column4,Name$/);
   });
 
   const HEADER = 'Date,Name,Amount,Reference';
-  const OTHER_SEPARATOR = /^line 1: .*commas, but line 2 .*semicolons.*\nDate;Name;Amount;Reference$/;
+  const OTHER_SEPARATOR = /^line 1: .*commas, but line 2 .*semicolons.* Date;Name;Amount;Reference$/;
   const MISFITS: Record<string, [header: string, row: string, message: RegExp]> = {
     'another separator': [HEADER, '02.03.2026;Ann;14.00;fee', OTHER_SEPARATOR],
     'another separator and decimal commas': [HEADER, '02.03.2026;Ann;14,00;fee', OTHER_SEPARATOR],
@@ -151,7 +151,7 @@ describe('a bank statement', () => {
     'more columns': [
       HEADER,
       '"03/02/2026","14.00","*","","ANN LEE"',
-      /^line 1: .*4 columns, but line 2 has 5.*\nDate,Amount,Column3,Column4,Name$/,
+      /^line 1: .*4 columns, but line 2 has 5.* Date,Amount,Column3,Column4,Name$/,
     ],
     'more columns than unknown names': [
       'Fecha;Nombre;Importe',
@@ -177,7 +177,7 @@ describe('a bank statement', () => {
 
   it('is refused with no new header if only a later row has another separator', () => {
     const csv = `${HEADER}\n2026-03-02,Ann,5,fee\n2026-03-02,Bo,5,fee\n02.03.2026;Cy;14,00;fee`;
-    expect(refusalOf(csv)).to.match(/^line 4: .*commas, but this row .*semicolons; correct the row[^\n]*$/);
+    expect(refusalOf(csv)).to.match(/^line 4: .*commas, but this row .*semicolons; correct the row$/);
   });
 
   it('is read if its rows only omit or add empty cells at the end, or if it is JSON Lines', () => {
