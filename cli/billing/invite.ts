@@ -75,6 +75,8 @@ export function inviteMember(name: string | undefined, options: InviteOptions): 
       );
     if (gateway.address === null) return;
     await warnIfNoneVerified(gatewayUrl, caller, gateway);
+    if (publicOrigin === undefined && typeof gateway.addressWarning === 'string')
+      printError(`warning: ${escapeControls(gateway.addressWarning)}`);
     if (publicOrigin === undefined && origin !== gateway.address)
       printError(
         "warning: browsers do not trust this gateway's self-signed certificate; set users.certificateFile, or use a proxy",

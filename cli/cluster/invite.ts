@@ -6,7 +6,7 @@ import { LiveIds } from '../../live/base/identity.ts';
 import { findNode } from '../../live/base/node-names.ts';
 import { inviteTester } from '../../live/conform/conform-access.ts';
 import { formatTesterInvitation } from '../../live/conform/tester-invitation.ts';
-import { printError } from '../terminal/lines.ts';
+import { escapeControls, printError } from '../terminal/lines.ts';
 import { UsageError } from '../terminal/usage.ts';
 import { boardAccessOf, BoardView, type AccessOptions, type Call } from './board-access.ts';
 import { operatorKey } from './sign.ts';
@@ -48,11 +48,12 @@ async function inviteToTest(call: Call, name: string, options: AccessOptions): P
 }
 
 async function inviteClient(call: Call): Promise<number> {
-  const { gateway } = await call('');
+  const { gateway, gatewayWarning } = await call('');
   if (typeof gateway !== 'string')
     throw new ClusterError('this command needs a running node with a user port, of release 0.3.0 or later');
   console.log(gateway);
   printError('Operators and users give this line as --gateway. It grants no rights.');
+  if (typeof gatewayWarning === 'string') printError(`warning: ${escapeControls(gatewayWarning)}`);
   return 0;
 }
 

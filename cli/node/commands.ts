@@ -84,10 +84,9 @@ export function addNodeCommands(program: CliCommand): void {
       'node start ./b --region eu --address b.example --join "$LINE"',
     )
     .action(async (folder: string, options: StartOptions) => {
+      const { setUpAndStart, startAgain } = await import('./first-start.ts');
       process.exit(
-        Object.keys(options).length === 0
-          ? await (await import('./start.ts')).start(folder)
-          : await (await import('./first-start.ts')).setUpAndStart(folder, options),
+        await (Object.keys(options).length === 0 ? startAgain(folder) : setUpAndStart(folder, options)),
       );
     });
 

@@ -9,7 +9,7 @@ import { applyToCluster } from '../../live/cluster/enrolment.ts';
 import { MAX_INVITATIONS, parseInvitation } from '../../live/cluster/invitations.ts';
 import { invite } from '../../live/cluster/operations.ts';
 import { readDocuments } from '../../live/folder/documents.ts';
-import { SETTINGS_FILE } from '../../live/folder/settings.ts';
+import { readSettings, SETTINGS_FILE, SettingsError, type NodeSettings } from '../../live/folder/settings.ts';
 import type { NodeRuntime } from '../../live/host/runtime.ts';
 import { foundIn, readFounding, type FoundOptions } from '../cluster/found.ts';
 import { readLine } from '../cluster/membership.ts';
@@ -20,6 +20,7 @@ import {
 } from '../terminal/next-steps.ts';
 import { escapeControls, printError, printNote } from '../terminal/lines.ts';
 import { UsageError } from '../terminal/usage.ts';
+import { listIgnoredOptions } from './ignored-options.ts';
 import { createNode, type InitOptions } from './init.ts';
 import { start } from './start.ts';
 import { repairFiles } from '../../live/devices/spare-files.ts';
@@ -51,6 +52,16 @@ export async function setUpAndStart(folder: string, options: StartOptions): Prom
   });
 }
 
+/** `node start` without options. A node that still waits for its first admission repeats how to get it. */
+export function startAgain(folder: string): Promise<number> {
+  return start(folder, (runtime) => {
+    const { live } = runtime;
+    const isAdmitted = clusterOf(live)?.board.grants.has(live.driver.node.self);
+    if (!isAdmitted && readDocuments(folder, new LiveIds([]))?.certificate === null)
+      printNextSteps(runtime, {});
+  });
+}
+
 async function setUp(folder: string, options: StartOptions): Promise<void> {
   const { found, clusterRegion, invitations = 0 } = options;
   const given = Object.keys(options).filter((name) => name !== 'join' && name !== 'found');
@@ -69,11 +80,7 @@ async function setUp(folder: string, options: StartOptions): Promise<void> {
     found === undefined || found === held?.cluster
       ? null
       : readFounding({ ...options, name: found, region: clusterRegion }, ['--found', '--cluster-region']);
-  createIfMissing(
-    folder,
-    options,
-    given.filter((name) => !ofFounding.includes(name)),
-  );
+  createIfMissing(folder, options);
   if (found !== undefined && found === held?.cluster)
     printNote(`${found} is already founded, so its operators and parameters stay as they are.`);
   else if (founding !== null) foundIn(folder, founding, options, printError);
@@ -84,17 +91,34 @@ async function setUp(folder: string, options: StartOptions): Promise<void> {
   printError(`Applied to the cluster ${escapeControls(cluster)} (${fingerprintOf(invitation.genesis)}).`);
 }
 
-function createIfMissing(folder: string, options: StartOptions, given: readonly string[]): void {
+function createIfMissing(folder: string, options: StartOptions): void {
   const { region, address } = options;
   const file = join(folder, SETTINGS_FILE);
-  if (existsSync(file)) {
-    if (given.length > 0) printNote(`${file} exists, and takes precedence over ${flagsOf(given)}.`);
-  } else if (region === undefined || address === undefined)
+  if (existsSync(file)) noteIgnoredOptions(folder, options);
+  else if (region === undefined || address === undefined)
     throw new UsageError(`${folder} holds no node yet; give --region and --address to create one`);
   else
     printError(
       `Created the node ${createNode(folder, { ...options, region, address }).name}. Its settings are in ${file}.`,
     );
+}
+
+function noteIgnoredOptions(folder: string, options: StartOptions): void {
+  let settings: NodeSettings;
+  try {
+    settings = readSettings(folder);
+  } catch (error) {
+    // The start reports an invalid file.
+    if (error instanceof SettingsError) return;
+    throw error;
+  }
+  const ignored = listIgnoredOptions(folder, settings, options);
+  if (ignored.length === 0) return;
+  printNote(
+    `${join(folder, SETTINGS_FILE)} exists, so these options are ignored, although they differ from it:`,
+  );
+  for (const { option, setting } of ignored)
+    printError(`  ${flagsOf([option])}: change ${setting} in ${SETTINGS_FILE} instead`);
 }
 
 function flagsOf(names: readonly string[]): string {
@@ -108,6 +132,7 @@ function printNextSteps({ live, users }: NodeRuntime, { invitations = 0 }: Start
   if (replica === null) return;
   if (users !== null) {
     console.error(`\nOperators and users give this line as --gateway:\n${users.invitation}`);
+    if (users.addressWarning !== null) printError(`warning: ${users.addressWarning}`);
     printError('To save it with a key: watershed cluster key DIR --save-gateway LINE');
   }
   if (invitations > 0) printError('\nEach of these lines lets one node apply within an hour, with --join:');

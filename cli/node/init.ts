@@ -143,7 +143,7 @@ function upstreamsOf(
   return served.map(([model, url]) => ({ model, url, upstreamModel: upstreamModel ?? model }));
 }
 
-function splitLists(lists: readonly string[] | undefined): string[] | undefined {
+export function splitLists(lists: readonly string[] | undefined): string[] | undefined {
   return lists?.flatMap((list) => list.split(/[\s,]+/)).filter((word) => word !== '');
 }
 
@@ -155,7 +155,7 @@ function endpointOf(flag: string, text: string, defaultPort: number): Endpoint |
 }
 
 /** A path on the command line is relative to the current folder, so it is stored as an absolute path. */
-function modelOf(pair: string, roles: readonly string[]): [name: string, source: string] {
+export function modelOf(pair: string, roles: readonly string[]): [name: string, source: string] {
   const [name = '', source = roles.includes('compute') ? PUBLISHED : REMOTE] = pair.split(/=(.+)/s);
   const isPath =
     ![BUILT_IN, PUBLISHED, REMOTE].includes(source) && !source.startsWith('hf:') && !SERVER_URL.test(source);

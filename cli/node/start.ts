@@ -1,9 +1,10 @@
 import { setFlagsFromString } from 'node:v8';
 import { openStdoutLog } from '../../live/base/log.ts';
 import { describeListenFailure } from '../../live/host/diagnosis.ts';
+import { portsOf } from '../../live/folder/node-config.ts';
 import { NodeHost } from '../../live/host/node-host.ts';
 import { preloadPackage } from '../../live/host/preload.ts';
-import { SettingsError } from '../../live/folder/settings.ts';
+import { SettingsError, type NodeSettings } from '../../live/folder/settings.ts';
 import { printError } from '../terminal/lines.ts';
 import type { NodeRuntime } from '../../live/host/runtime.ts';
 
@@ -48,14 +49,14 @@ export async function start(folder: string, onBooted?: (runtime: NodeRuntime) =>
   host
     .start()
     .then(() => (isStopping || host.runtime === null ? undefined : onBooted?.(host.runtime)))
-    .catch((error: unknown) => end(isStopping ? 0 : reportNotStarted(error as Error)));
+    .catch((error: unknown) => end(isStopping ? 0 : reportNotStarted(error as Error, host.settings)));
   const code = await ended;
   setTimeout(() => process.exit(code), STOP_MS);
   await host.stop();
   return code;
 }
 
-function reportNotStarted(error: Error): number {
+function reportNotStarted(error: Error, settings?: NodeSettings): number {
   if (error instanceof SettingsError) {
     console.error(error.message);
     return BAD_SETTINGS;
@@ -64,10 +65,10 @@ function reportNotStarted(error: Error): number {
     address?: string;
     port?: number;
   };
-  const isOfPort = syscall === 'listen' && (port ?? 0) > 0;
+  const failed = syscall === 'listen' && settings && portsOf(settings).find((one) => one.port === port);
   printError(
-    isOfPort
-      ? `cannot listen on ${address}:${port}. ${describeListenFailure(code ?? '', 'address')}`
+    failed
+      ? `cannot listen on ${address}:${port}. ${describeListenFailure(code ?? '', failed.key)}`
       : error.message,
   );
   return NOT_STARTED;

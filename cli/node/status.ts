@@ -53,6 +53,7 @@ function print(found: NodeStatus): void {
   const process = pid === null ? null : `${pid}, release ${release}`;
   const free = `${formatBytes(disk.freeBytes)} free, ${formatBytes(disk.dataBytes)} of pods and models`;
   for (const [label, value] of Object.entries({
+    Fingerprint: fingerprintOf(id),
     Id: id,
     Cluster: cluster,
     Address: address,
@@ -60,7 +61,7 @@ function print(found: NodeStatus): void {
     Disk: free,
     Billing: found.billing && describeBilling(found.billing),
   }))
-    if (value !== null) console.log(`  ${label.padEnd(9)}${escapeControls(value)}`);
+    if (value !== null) console.log(`  ${label.padEnd(13)}${escapeControls(value)}`);
   if (members.length > 0) console.log('\nOther members:');
   const width = Math.max(0, ...members.map((member) => labelOf(member).length));
   for (const member of members) {

@@ -151,6 +151,8 @@ export async function clientFetch(
     const { cause } = error as { cause?: NodeJS.ErrnoException };
     if (cause instanceof Error && CERTIFICATE_ERRORS.test(cause.code ?? ''))
       cause.message = `its certificate is not trusted (${cause.message}); if it is private, give its file with --ca, and check that this is the port for users`;
+    if (cause?.code === 'ERR_TLS_CERT_ALTNAME_INVALID')
+      cause.message = `its certificate is not valid for ${url.hostname} (${cause.message}); use a name that it lists in the URL, or ask the server's operator for a matching certificate`;
     throw error;
   }
 }

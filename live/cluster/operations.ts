@@ -46,6 +46,7 @@ export function view(replica: BoardReplica): object {
       .map((one) => jsonOf(rulingShape, one, live.ids)),
     deadlines: listDeadlines(live.driver.node, board, null),
     gateway: users?.invitation ?? null,
+    gatewayWarning: users?.addressWarning ?? null,
   };
 }
 

@@ -138,6 +138,17 @@ export function listenerOf({ address, listen }: NodeSettings): Endpoint | null {
   return { host: wildcardFor(address.host), port: address.port };
 }
 
+/** Returns the ports on which a node listens, each with its key in node.yaml. */
+export function portsOf(settings: NodeSettings): (Endpoint & { readonly key: string })[] {
+  const { users, metrics, listen } = settings;
+  const wanted = Object.entries({
+    [listen === undefined ? 'address' : 'listen']: listenerOf(settings),
+    users,
+    metrics,
+  });
+  return wanted.flatMap(([key, at]) => (at ? [{ key, host: at.host, port: at.port }] : []));
+}
+
 /** Returns the address for listening on all interfaces. A name may have records of both families, and `::` accepts both. */
 function wildcardFor(host: string): string {
   // `os.networkInterfaces` would need netlink sockets, which a hardened service may not open.

@@ -164,10 +164,13 @@ function describeJoinError(problem: Reason | null, settings: NodeSettings | null
 }
 
 export function describeListenFailure(code: string, key: string): string {
+  const isSection = key === 'users' || key === 'metrics';
+  const host = isSection ? `${key}.host` : key;
+  const port = isSection ? `${key}.port` : key;
   const remedies: Readonly<Record<string, string>> = {
-    EADDRINUSE: `Stop the program that uses the port, or change \`${key}\` in node.yaml.`,
-    EADDRNOTAVAIL: `This machine does not have that address. Correct \`${key}\` in node.yaml.`,
-    EACCES: `Ports below 1024 need privileges. Choose a higher one for \`${key}\` in node.yaml.`,
+    EADDRINUSE: `Stop the program that uses the port, or change \`${port}\` in node.yaml.`,
+    EADDRNOTAVAIL: `This machine does not have that address. Correct \`${host}\` in node.yaml.`,
+    EACCES: `Ports below 1024 need privileges. Choose a higher one for \`${port}\` in node.yaml.`,
   };
   return remedies[code] ?? `Correct \`${key}\` in node.yaml.`;
 }

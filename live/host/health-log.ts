@@ -63,7 +63,8 @@ export class HealthLog {
     let isWarned = upstream.config.reusePrefix === true || upstream.config.type === 'embedding';
     upstream.watch(({ state, problem }) => {
       const { model, server } = upstream.config;
-      if (problem !== null) return this.log.warn({ model }, `the upstream is ${state}: ${problem}`);
+      const condition = state === 'down' ? 'unusable' : state;
+      if (problem !== null) return this.log.warn({ model }, `the upstream is ${condition}: ${problem}`);
       this.log.info({ model, server }, 'the upstream is up');
       if (isWarned || server !== 'ollama') return;
       isWarned = true;

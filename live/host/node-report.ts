@@ -127,6 +127,7 @@ export async function reportRunning(host: AdminHost): Promise<NodeReport> {
   };
   if (runtime === null) return { ...reportStored(folder, identity), ...own };
   const { live } = runtime;
+  const mismatch = runtime.users?.nameMismatch;
   const { node } = live.driver;
   const { config, membership } = node;
   const members = new Map<Peer, MemberReport>();
@@ -200,6 +201,7 @@ export async function reportRunning(host: AdminHost): Promise<NodeReport> {
       ...listEndedNotices(node, live.driver.readClocks()),
       ...listClockNotes(node, live.driver.readClocks(), resolve(folder)),
       ...listRecordNotes(live),
+      ...(mismatch ? [{ code: 'certificate-name', ...mismatch } as const] : []),
     ],
     isDiskFull: live.room.isFull,
     ...own,

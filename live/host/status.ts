@@ -9,7 +9,7 @@ import { AdminError, callAdmin, NodeNotRunning } from '../folder/admin-socket.ts
 import { diagnose, type Facts, type Problem } from './diagnosis.ts';
 import type { Expiry } from './expiry.ts';
 import { describeDeniedFiles, findDeniedFiles } from './file-access.ts';
-import { addressOf, listenerOf } from '../folder/node-config.ts';
+import { addressOf, portsOf } from '../folder/node-config.ts';
 import {
   reportRunning,
   reportStored,
@@ -228,14 +228,7 @@ async function probeIfPossible(identity: Identity, id: string, address: string):
 }
 
 async function probePorts(settings: NodeSettings): Promise<Facts['ports']> {
-  const { users, metrics, listen } = settings;
-  const wanted = Object.entries({
-    [listen === undefined ? 'address' : 'listen']: listenerOf(settings),
-    users,
-    metrics,
-  });
-  const probed = wanted.flatMap(([key, at]) => (at ? [{ key, host: at.host, port: at.port }] : []));
-  return Promise.all(probed.map(async (one) => ({ ...one, failure: await probePort(one) })));
+  return Promise.all(portsOf(settings).map(async (one) => ({ ...one, failure: await probePort(one) })));
 }
 
 function userCertificateOf(

@@ -252,8 +252,8 @@ function checkProvider(query: Query, member: MemberView): Obstacle[] | null {
   if (findUpstreamError(config, model, spec.allowedRegions, false) !== null)
     found.push(outsideRegions(query, `the upstream of ${name}`, upstream.region));
   if (upstream.state === 'down') {
-    const remedy = `Start the upstream server. ${askOwner(name)}`;
-    found.push({ rule: 'upstream', cause: `the upstream of ${name} is down`, remedy, isTemporary: true });
+    const cause = `the upstream of ${name} is down or misconfigured`;
+    found.push({ rule: 'upstream', cause, remedy: askOwner(name), isTemporary: true });
   }
   return found;
 }

@@ -35,6 +35,7 @@ export interface Note extends Pick<Finding, 'message' | 'remedy'> {
     | 'majority-unchecked'
     | 'notice-ended'
     | 'clock-unconfirmed'
+    | 'certificate-name'
     | 'record-unsigned';
 }
 

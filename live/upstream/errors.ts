@@ -17,6 +17,13 @@ export class UpstreamError extends Error {
 /** The server works, but is overloaded or has reached a rate limit. */
 export class UpstreamBusy extends UpstreamError {}
 
+/** The server runs, but does not know `upstreamModel`. */
+export class MissingModel extends UpstreamError {
+  constructor() {
+    super("the upstream server does not have the model; the node's operator must correct upstreamModel", 404);
+  }
+}
+
 /** The model's chat template raised an error. It may accept the same text with other roles. */
 export class TemplateRejection extends InvalidRequest {}
 
@@ -120,6 +127,15 @@ function remedyOf(status: number): string {
   if (status === 503) return 'it is overloaded or still loading, so retry later';
   if (status === 501) return "it does not offer this endpoint, so the node's operator must check its options";
   return 'see its log';
+}
+
+/** Describes a failure for the node's operator. Unlike the error that clients get, it names the model at the server. */
+export function describeFailure(error: Error, upstreamModel: string): string {
+  const name = JSON.stringify(upstreamModel);
+  if (error instanceof MissingModel)
+    return `the server runs, but has no model named ${name}; correct upstreamModel in node.yaml, or add the model to the server`;
+  const mayBeMisnamed = error instanceof UpstreamError && (error.status === 400 || error.status === 404);
+  return mayBeMisnamed ? `${error.message} (upstreamModel is ${name})` : error.message;
 }
 
 export function hiddenOllama(): UpstreamError {

@@ -2,7 +2,7 @@
 import { isCount } from './completion-stream.ts';
 import { isLoopback, objectsIn, type UpstreamConfig } from './config.ts';
 import type { Connection } from './connection.ts';
-import { hiddenOllama, parseObject, UpstreamError } from './errors.ts';
+import { hiddenOllama, MissingModel, parseObject, UpstreamError } from './errors.ts';
 
 type Server = UpstreamConfig['server'];
 
@@ -42,8 +42,7 @@ export async function identify(
     return 'llama.cpp';
   }
   if (owner === 'vllm') {
-    if (own === undefined)
-      throw new UpstreamError('the upstream server does not list the model; correct upstreamModel', 404);
+    if (own === undefined) throw new MissingModel();
     return 'vllm';
   }
   return (await hasOllamaPage()) ? 'ollama' : undefined;
@@ -80,7 +79,13 @@ export async function inspectOllama(
     throw new UpstreamError(
       `this Ollama release may silently drop text; upgrade it to ${MIN_OLLAMA} or later`,
     );
-  const shown = parseObject(await connection.read(`${api}/show`, { model: config.upstreamModel }, signal));
+  const shown = parseObject(
+    await connection
+      .read(`${api}/show`, { model: config.upstreamModel }, signal)
+      .catch((error: UpstreamError) => {
+        throw error.status === 404 ? new MissingModel() : error;
+      }),
+  );
   if (shown === undefined) throw hiddenOllama();
   if (shown['remote_host']) checkCloudRegion(config);
   return Array.isArray(shown['capabilities']) ? shown['capabilities'] : [];

@@ -15,6 +15,7 @@ import { isObject, readApiKey, type UpstreamConfig } from './config.ts';
 import { Connection, DEFAULT_LIMITS, type ConnectionOutcome, type Limits } from './connection.ts';
 import { vectorsOf } from './embedding-vectors.ts';
 import {
+  describeFailure,
   errorOf,
   LengthRejection,
   malformed,
@@ -85,7 +86,8 @@ export class Upstream implements Backend {
     return (this.probing ??= this.checkServer()
       .then(
         () => null,
-        (error: Error) => (error instanceof UpstreamBusy ? null : error.message),
+        (error: Error) =>
+          error instanceof UpstreamBusy ? null : describeFailure(error, this.config.upstreamModel),
       )
       .then((problem) => {
         this.probing = undefined;
@@ -118,7 +120,7 @@ export class Upstream implements Backend {
     } catch (error) {
       if (error instanceof UpstreamError && !(error instanceof UpstreamBusy)) {
         this.isWarm = this.isIdentified = false;
-        this.health.noteJob(error.message);
+        this.health.noteJob(describeFailure(error, this.config.upstreamModel));
       }
       throw error;
     } finally {

@@ -109,7 +109,7 @@ export class Host {
     trustCertificates(readFileSync(this.ca, 'utf8'), this.url);
   }
 
-  start(): this {
+  start(...options: string[]): this {
     const [program, ...words] = [
       ...this.launcher,
       process.execPath,
@@ -117,6 +117,7 @@ export class Host {
       'node',
       'start',
       this.folder,
+      ...options,
     ];
     const child = spawn(program!, words, { stdio: ['ignore', 'pipe', 'pipe'] });
     for (const stream of [child.stdout, child.stderr])

@@ -121,7 +121,7 @@ describe('Ollama as an upstream @ollama', function () {
     expect(code).to.equal(2);
     expect(output).to.match(/a\/chat: up, upstream \(ollama\)[^]*a\/missing is unavailable.*upstreamModel/);
     expect(host.log)
-      .to.match(/a\/missing.*the upstream is down/)
+      .to.match(/a\/missing.*the upstream is unusable/)
       .and.include('prompt cache');
     expect(await metrics())
       .to.include('watershed_upstream_up{model="a/chat"} 1')
@@ -248,7 +248,7 @@ describe('Ollama as an upstream @ollama', function () {
   it('is reported as down without any request once it stops', async () => {
     server.kill();
     await exited;
-    await eventually('a warning', () => /a\/chat.*the upstream is down/.test(host.log));
+    await eventually('a warning', () => /a\/chat.*the upstream is unusable/.test(host.log));
     expect(await metrics()).to.include('watershed_upstream_up{model="a/chat"} 0');
   });
 });

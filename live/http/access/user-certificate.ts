@@ -17,6 +17,7 @@ const LIFETIME_MS = 820 * DAY_MS;
 export interface UserCertificate {
   readonly file: string;
   readonly expiresMs: number;
+  readonly x509: X509Certificate;
   readonly pem: { readonly cert: string; readonly key: string };
 }
 
@@ -41,13 +42,15 @@ export function loadCertificate(folder: string, config: UsersConfig, log: Logger
   return readCertificate(file, keyPath);
 }
 
+/** Returns true if the certificate is valid for a host name or an IP address. */
+export function covers({ x509 }: UserCertificate, name: string): boolean {
+  return (isIP(name) === 0 ? x509.checkHost(name) : x509.checkIP(name)) !== undefined;
+}
+
 function isUsable(file: string, keyFile: string, names: readonly string[]): boolean {
   try {
-    const { pem, expiresMs } = readCertificate(file, keyFile);
-    const certificate = new X509Certificate(pem.cert);
-    const covers = (name: string): boolean =>
-      (isIP(name) === 0 ? certificate.checkHost(name) : certificate.checkIP(name)) !== undefined;
-    return expiresMs > Date.now() && names.every(covers);
+    const certificate = readCertificate(file, keyFile);
+    return certificate.expiresMs > Date.now() && names.every((name) => covers(certificate, name));
   } catch (error) {
     // A read error does not mean that the certificate is invalid, so do not replace it.
     if ((error as Error).cause !== undefined) throw error;
@@ -72,7 +75,7 @@ export function readCertificate(
     throw new Error(
       `${keyFile} is not the key of the first certificate in ${file}; put the server's certificate before its chain`,
     );
-  return { file, expiresMs: Date.parse(certificate.validTo), pem: { cert, key } };
+  return { file, expiresMs: Date.parse(certificate.validTo), x509: certificate, pem: { cert, key } };
 }
 
 function readPem<T>(path: string, setting: string, expected: string, parse: (pem: string) => T): [string, T] {

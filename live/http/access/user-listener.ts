@@ -17,7 +17,7 @@ import { isLoopback, type Site } from '../../../formats/host-check.ts';
 import type { LiveConfig } from '../../node/config.ts';
 import { closeIfIdle, type LiveNode } from '../../node/live-node.ts';
 import { usersSchema, type UsersConfig } from '../../node/users-config.ts';
-import { loadCertificate, type UserCertificate } from './user-certificate.ts';
+import { covers, loadCertificate, type UserCertificate } from './user-certificate.ts';
 import { MAX_BODY_MS, requireProgress, requireReading } from './slow-bodies.ts';
 import { ClientSockets } from '../../net/client-sockets.ts';
 import { formatGatewayInvitation } from '../../base/gateway-invitation.ts';
@@ -90,6 +90,7 @@ export class UserListener {
     log.info({ url: listener.url, certificate: certificate?.file }, 'listening for users');
     if (config.plainHttp === true && !isLoopback(config.host))
       log.warn('users.plainHttp is set: prompts, pods and API keys cross the network unencrypted');
+    if (listener.addressWarning !== null) log.warn(listener.addressWarning);
     listener.warnOfExpiry();
     return listener;
   }
@@ -148,10 +149,34 @@ export class UserListener {
     return (this.server.address() as AddressInfo).port;
   }
 
+  /** The first of the host names for which the certificate is valid, or else the first. */
+  private get name(): string {
+    const { certificate } = this;
+    const { hostnames, host } = this.config;
+    const covered = hostnames.find((name) => certificate === null || covers(certificate, name));
+    return covered ?? hostnames[0] ?? (host === '0.0.0.0' || host === '::' ? 'localhost' : host);
+  }
+
+  /** Null unless clients would reject the certificate at the address in `invitation`. A proxy has its own certificate. */
+  get nameMismatch(): { readonly message: string; readonly remedy: string } | null {
+    const { certificate, name } = this;
+    if (certificate === null || this.config.proxy !== undefined || covers(certificate, name)) return null;
+    const names = certificate.x509.subjectAltName?.replace(/DNS:|IP Address:/g, '') ?? 'no host names';
+    return {
+      message: `The certificate of the user port is not valid for ${name}, so clients reject ${this.url}. It lists ${names}.`,
+      remedy: `Add a listed name that leads to this machine to users.hostnames in node.yaml, or use a certificate for ${name}. Then restart the node.`,
+    };
+  }
+
+  /** The text to print beside `invitation`, if any. */
+  get addressWarning(): string | null {
+    const { nameMismatch } = this;
+    return nameMismatch && `${nameMismatch.message} ${nameMismatch.remedy}`;
+  }
+
   /** The address of the port itself, which differs from that of a proxy in front of it. */
   get url(): string {
-    const { hostnames, host } = this.config;
-    const name = hostnames[0] ?? (host === '0.0.0.0' || host === '::' ? 'localhost' : host);
+    const { name } = this;
     return `${this.certificate === null ? 'http' : 'https'}://${isIPv6(name) ? `[${name}]` : name}:${this.port}`;
   }
 

@@ -124,7 +124,7 @@ describe('node status in a cluster that fails its members', function () {
     const { onProbe } = upstream;
     Object.assign(upstream, { script: reply(503, ''), onProbe: reply(503, '') });
     await answers(town, false);
-    await reports(paris, /the upstream of town\/bonn is down/);
+    await reports(paris, /the upstream of town\/bonn is down or misconfigured/);
     Object.assign(upstream, { script: answer('ok'), onProbe });
     await answers(town, true);
     await isHealthy(paris);

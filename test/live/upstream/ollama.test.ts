@@ -102,6 +102,13 @@ describe('an upstream on a scripted Ollama', () => {
     expect(server.requests).to.deep.equal([]);
   });
 
+  it('names the model that the server does not have', async () => {
+    configure({ upstreamModel: 'qwen3:8c' });
+    server.script = reply(404, { error: 'model not found' });
+    await upstream.probe();
+    expect(upstream.health.report.problem).to.include('has no model named "qwen3:8c"');
+  });
+
   for (const status of [429, 502])
     it(`sends no prompt while status ${status} hides the kind of server`, async () => {
       const { onProbe } = server;

@@ -362,6 +362,14 @@ describe('an upstream', () => {
       expect(upstream.health.report).to.deep.equal({ state: 'up', problem: null });
     });
 
+    it('tells only the operator which model name a failed request used', async () => {
+      server.script = reply(404, '');
+      expect(await run().catch(String))
+        .to.include('404')
+        .and.not.include('inner');
+      expect(upstream.health.report.problem).to.include('upstreamModel is "inner"');
+    });
+
     it('is down if vLLM does not list the model', async () => {
       for (const [id, state] of [
         ['other', 'down'],
