@@ -12,7 +12,8 @@ describe('a founder who has added two operators and raised the threshold', funct
   this.timeout(240_000);
   const RENEW = 'watershed cluster sign --approve renewal';
   const hosts = new Hosts();
-  const [bo, cy] = [hosts.key('bo'), hosts.key('cy')];
+  const bo = hosts.key('bo');
+  const cy = hosts.key('cy');
   let ann: string;
   let paris: Host, lyon: Host, madrid: Host, rome: Host;
   let france: Cluster, spain: Cluster, italy: Cluster;
