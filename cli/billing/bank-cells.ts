@@ -12,6 +12,7 @@ export interface Amount {
 
 export const BALANCE =
   /^((opening|closing|alter|neuer|ancien|nouveau) )?(balance|(sub)?total|summe|totaal|solde|kontostand|\p{L}*saldo)( (am|vom|au|on|per|(brought|carried) forward))?\P{L}*$/iu;
+export const LINE_BREAK = /\r\n?|\n/;
 /** Spreadsheets count days from 30 December 1899. */
 const SERIAL_EPOCH_MS = Date.UTC(1899, 11, 30);
 
@@ -19,6 +20,11 @@ const SERIAL_EPOCH_MS = Date.UTC(1899, 11, 30);
 export function currencyNamed(text: string): string {
   const { currency } = splitAmount(`0${text.replace(/^(in|en) /, '').replace(/^euros?$/i, 'EUR')}`);
   return /^([A-Z]{3}|\p{Sc})$/u.test(currency) ? currency : '';
+}
+
+export function isAmount(cell: string): boolean {
+  const { number, currency } = splitAmount(cell.replace(/^[-+]|-$/g, ''));
+  return isNumber(number) && (currency === '' || currencyNamed(currency) !== '');
 }
 
 /** Also reads 20270131, and a spreadsheet's number for a day. */

@@ -5,12 +5,11 @@
  * splits each line on its own.
  */
 import Papa from 'papaparse';
-import { splitAmount } from '../../formats/amounts.ts';
-import { isNumber } from '../../sim/scenario/data/csv-numbers.ts';
 import type { CsvTable } from '../../sim/scenario/data/csv.ts';
 import { DataError } from '../../sim/scenario/data/data-error.ts';
-import { BALANCE, currencyNamed, parseDay } from './bank-cells.ts';
+import { BALANCE, isAmount, LINE_BREAK, parseDay } from './bank-cells.ts';
 import { isHeader, type Layout } from './bank-columns.ts';
+import { joinAmount } from './bank-commas.ts';
 
 /** In order of preference. Commas come last, because they also occur in amounts. */
 const SEPARATORS: Readonly<Record<string, string>> = {
@@ -22,12 +21,12 @@ const SEPARATORS: Readonly<Record<string, string>> = {
 /** A payment has at least a date, a payer and an amount. */
 const MIN_CELLS = 3;
 const SAMPLE_LINES = 200;
-const LINE_BREAK = /\r\n?|\n/;
 
 interface SplitLine {
   readonly line: number;
   readonly separator: string;
   readonly cells: readonly string[];
+  readonly text?: string;
 }
 
 /** Throws DataError if the row that the CSV reader took for the header is a payment. */
@@ -110,10 +109,15 @@ function misfit(header: SplitLine, row: SplitLine, isFirst: boolean): DataError 
   const cause = isSameSeparator
     ? `the header has ${header.cells.length} columns, but ${subject} has ${row.cells.length}`
     : `the header is separated by ${nameOf(header)}, but ${subject} by ${nameOf(row)}`;
-  const quoting =
-    isSameSeparator && row.cells.length > header.cells.length
-      ? `put quotes around any cell that contains ${nameOf(row)}, or `
-      : '';
+  const isWide = isSameSeparator && row.cells.length > header.cells.length;
+  const joined = row.cells.map((_, i) => joinAmount(row.text ?? '', row.cells, i)).findLast(Boolean);
+  // A header with one more column would make the first part of a split amount the whole amount.
+  if (isWide && row.separator === ',' && joined !== undefined)
+    return new DataError(
+      isFirst ? header.line : row.line,
+      `${cause}; if "${joined}" is one amount, put quotes around every amount with a decimal comma or a thousands comma; otherwise correct the ${isFirst ? 'header' : 'row'}`,
+    );
+  const quoting = isWide ? `put quotes around any cell that contains ${nameOf(row)}, or ` : '';
   return isFirst
     ? new DataError(header.line, `${cause}; ${quoting}replace the header, ${suggestHeader(row)}`)
     : new DataError(row.line, `${cause}; ${quoting}correct the row`);
@@ -156,7 +160,12 @@ function splitEveryWay(text: string, line: number): SplitLine[] {
 /** The result has no cells if the line's quotes do not fit the separator. */
 function splitLine(text: string, line: number, separator: string): SplitLine {
   const { data, errors } = Papa.parse<string[]>(text, { delimiter: separator, newline: '\n' });
-  return { line, separator, cells: errors.length > 0 ? [] : (data.at(0) ?? []).map((cell) => cell.trim()) };
+  return {
+    line,
+    separator,
+    text,
+    cells: errors.length > 0 ? [] : (data.at(0) ?? []).map((cell) => cell.trim()),
+  };
 }
 
 function nameOf({ separator }: SplitLine): string {
@@ -165,9 +174,4 @@ function nameOf({ separator }: SplitLine): string {
 
 function isDay(cell: string): boolean {
   return parseDay(cell) !== null;
-}
-
-function isAmount(cell: string): boolean {
-  const { number, currency } = splitAmount(cell.replace(/^[-+]|-$/g, ''));
-  return isNumber(number) && (currency === '' || currencyNamed(currency) !== '');
 }

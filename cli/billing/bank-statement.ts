@@ -11,6 +11,7 @@ import {
 } from '../../sim/scenario/data/timestamps.ts';
 import { BALANCE, currencyNamed, parseDay, readAmounts } from './bank-cells.ts';
 import { findLayout, isHeader, listHeaderNames, type ColumnOptions, type Layout } from './bank-columns.ts';
+import { findSplitAmounts } from './bank-commas.ts';
 import { checkHeader, checkRows, findHeaderError } from './bank-header.ts';
 import { createMarkerReader, mergeMarkerValues } from './bank-markers.ts';
 import type { BankRule, Role } from './bank-rules.ts';
@@ -35,7 +36,7 @@ export interface BankTransfer extends BankRow {
 }
 
 export interface BankPayment extends BankTransfer {
-  /** The reasons why the row's direction or completion is uncertain. */
+  /** The reasons why the row's amount, direction or completion is uncertain. */
   readonly doubts: readonly string[];
 }
 
@@ -75,7 +76,7 @@ export function readStatement(
     decimal: options.decimal ?? layout.rule?.decimal,
   };
   const statement: Statement = { layout, notation, payments: [], outgoing: [], others: [] };
-  for (const row of readRows(table, statement, currency, nowUs)) {
+  for (const row of readRows(csv, table, statement, currency, nowUs)) {
     if ('state' in row) statement.others.push(row);
     else if ('doubts' in row) statement.payments.push(row);
     else statement.outgoing.push(row);
@@ -95,6 +96,7 @@ function readTable(csv: string, headerNames: readonly string[]): CsvTable {
 }
 
 function readRows(
+  csv: string,
   table: CsvTable,
   { layout, notation }: Statement,
   currency: string,
@@ -104,6 +106,7 @@ function readRows(
   const stamps = table.rows.map(({ cells }) => parseDay(cells[indexOf('date')]));
   const order = notation.dates ?? stamps.map(orderOf).find(Boolean);
   const amounts = readAmounts(table, indexOf('amount'), notation.decimal);
+  const splitAmounts = findSplitAmounts(csv, table, indexOf('amount'), notation.decimal);
   const debits =
     indexOf('debit') < 0 ? null : tryReading(() => readAmounts(table, indexOf('debit'), notation.decimal));
   const unit = currencyOfHeader(table.columns[indexOf('amount')]);
@@ -135,6 +138,10 @@ function readRows(
         micros: -Math.abs(micros || (debits?.[i].micros ?? NaN)),
       };
 
+    const joined = splitAmounts.at(i);
+    const splitDoubt =
+      joined && `the amount may be ${joined}, split at its comma; if so, put quotes around it in the file`;
+    if (micros === 0 && splitDoubt) return flag(splitDoubt);
     if (micros === 0 || (isMissing(amount) && stamp === null)) return ignore('no amount');
     if (Number.isNaN(micros)) return flag(`${quoted(amount)} is not an amount; correct the cell`);
     const foreign = [named, unit, ...cellsOf('currency').map((cell) => currencyNamed(cell) || cell)].find(
@@ -147,6 +154,7 @@ function readRows(
     if (dayUs < 0 || dayUs > nowUs + DAY_US)
       return flag(`${quoted(date)} is ${dayUs < 0 ? 'before 1970' : 'in the future'}`);
     const doubts = [...direction.doubts, ...status.doubts];
+    if (splitDoubt) doubts.push(splitDoubt);
     if (hasDebit || cellsOf('debit').some((cell) => !isMissing(cell) && !cell.includes('0')))
       doubts.push('the debit column is filled in too');
     return { ...row, wallUs: dayUs, micros, doubts };

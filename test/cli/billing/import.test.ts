@@ -175,6 +175,40 @@ describe('a bank statement', () => {
       for (const count of [1, 2, 5]) expect(refusalOf(header + `\n${row}`.repeat(count))).to.match(message);
     });
 
+  it('is refused with the split amount, and no new header, if an unquoted comma adds a cell', () => {
+    for (const amount of ['12,50', '1,200.00']) {
+      const message = refusalOf(`Date,Name,Reference,Amount\n2026-03-02,Ann Lee,fee,${amount}`);
+      expect(message).to.contain(`"${amount}" is one amount`).and.contain('decimal comma');
+      expect(message).not.to.contain('Column');
+    }
+  });
+
+  it('has a doubtful payment if an unquoted comma may split the amount of a row that fits the header', () => {
+    for (const amount of ['1,200.00', '1,200', '12,50', '12,5', '€12,50', '12,50 EUR', '12,50-'])
+      expect(read(`${HEADER}\n2026-03-02,"Lee,\nAnn",${amount}`), amount).to.deep.equal(['uncertain']);
+    expect(read(`${HEADER}\n2026-03-02,Ann,1.200,50`, { decimal: 'comma' })).to.deep.equal(['uncertain']);
+    expect(read(`${HEADER}\n2026-03-02,Ann,0,50`)).to.deep.equal(['flagged']);
+    expect(read(`${HEADER}\n2026-03-02,Ann,1,200.00\n2026-03-02,Bo,5.00,fee`)[0]).to.equal('uncertain');
+  });
+
+  it('is read with a whole amount before a number that cannot be the rest of it', () => {
+    for (const csv of [
+      `${HEADER}\n2026-03-02,Ann,14,1001`,
+      `${HEADER}\n2026-03-02,Ann,14,00`,
+      `${HEADER}\n2026-03-02,Ann,14,12 May`,
+      `${HEADER}\n2026-03-02,Ann,"14",50`,
+      `${HEADER}\n2026-03-02,Ann,14,"50"`,
+      `${HEADER}\n2026-03-02,Ann,14,50\n2026-03-02,Bo,5.50,51`,
+      `${HEADER}\n2026-03-02,Ann,14,100\n2026-03-02,Bo,5.50,101`,
+      'Date,Name,Amount,Balance\n2026-03-02,Ann,14,200.25\n2026-03-02,Bo,5.50,205.75',
+      'Date;Name;Amount;Reference\n2026-03-02;Ann;14;50',
+    ])
+      expect(read(csv)[0], csv).to.equal('2026-03-02 14 Ann');
+    expect(read(`${HEADER}\n2026-03-02,Ann,14,50`, { decimal: 'point' })).to.deep.equal([
+      '2026-03-02 14 Ann',
+    ]);
+  });
+
   it('is refused with no new header if only a later row has another separator', () => {
     const csv = `${HEADER}\n2026-03-02,Ann,5,fee\n2026-03-02,Bo,5,fee\n02.03.2026;Cy;14,00;fee`;
     expect(refusalOf(csv)).to.match(/^line 4: .*commas, but this row .*semicolons; correct the row$/);
