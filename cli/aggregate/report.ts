@@ -1,5 +1,7 @@
 import { groups } from 'd3-array';
+import { formatDuration } from '../../formats/units.ts';
 import { countWarmUpMonths } from '../../sim/aggregate/calendar.ts';
+import { Outages } from '../../sim/aggregate/fleet.ts';
 import { sumOf } from '../../sim/base/arithmetic.ts';
 import { hasUnequalUse } from '../../sim/aggregate/measurements.ts';
 import { sumsOver, type QuintileRecord } from '../../sim/aggregate/records.ts';
@@ -7,6 +9,7 @@ import type { AggregateResult } from '../../sim/aggregate/simulation.ts';
 import { labelOfTariff, FIRST_TARIFF } from '../../sim/aggregate/tariff-name.ts';
 import { hasMemberRows } from '../../sim/scenario/aggregate/resolved-members.ts';
 import type { ResolvedScenario } from '../../sim/scenario/resolved.ts';
+import { DAY_US } from '../../sim/scenario/data/timestamps.ts';
 import { withDecisionsBeforeWelfare } from '../../sim/study/decision-metrics.ts';
 import { labelOf } from '../../sim/study/metric.ts';
 import { describeSeats } from '../../viz/decisions/election-text.ts';
@@ -17,6 +20,7 @@ import {
   listAssemblyTables,
 } from '../../viz/figures/assembly-tables.ts';
 import { explainIncomes, hasIncomes, isShown } from '../../viz/figures/incomes.ts';
+import { labelOfOutage } from '../../viz/figures/marks.ts';
 import { alignColumns, clip, COLUMNS, counted, formatNumber, printLine, wrap } from '../terminal/lines.ts';
 import { printVerdict, printWarnings, repeatFailure } from '../terminal/verdict.ts';
 import { printBills, printDecisions } from './decision-report.ts';
@@ -64,10 +68,11 @@ export function printAggregate(
     if (scenario.clusters.length > 1) printClusters(result, scenario.clusters.length);
     printPeople(result, scenario);
   }
+  printFaults(result, scenario);
   printEvents(result);
   printVotes(result);
   printAssemblies(result);
-  printMetrics(result);
+  printMetrics(result, scenario);
   printLine(`digest   ${result.digest}`);
   printLine(`time     ${(wallMs / 1_000).toFixed(1)} s`);
   const assembly = result.assembly === undefined ? '' : ', assembly.csv';
@@ -164,6 +169,22 @@ function printFoundPrices({ equalRevenue = [] }: AggregateResult): void {
   printLine();
 }
 
+function printFaults({ months }: AggregateResult, { faults, aggregate }: ResolvedScenario): void {
+  const { monthUs } = aggregate!;
+  const endUs = (months.at(-1)?.month ?? 0) * monthUs;
+  const outages = new Outages(faults).during(0, endUs).toSorted((a, b) => a.fault.atUs - b.fault.atUs);
+  if (outages.length === 0) return;
+  printLine('Faults');
+  for (const { fault, untilUs } of outages.slice(0, MOST_ROWS)) {
+    const lengthUs = untilUs - fault.atUs;
+    const length = lengthUs < DAY_US ? formatDuration(lengthUs) : counted(lengthUs / DAY_US, 'day');
+    const period = untilUs >= endUs ? 'until the end' : `for ${length}`;
+    printLine(`  month ${Math.floor(fault.atUs / monthUs) + 1}, ${period}: ${labelOfOutage(fault)}`);
+  }
+  if (outages.length > MOST_ROWS) printLine(`  and ${outages.length - MOST_ROWS} more, in the scenario`);
+  printLine();
+}
+
 function printEvents({ events }: AggregateResult): void {
   if (events.length === 0) return;
   printLine('Events');
@@ -213,7 +234,14 @@ function printPeople(result: AggregateResult, scenario: ResolvedScenario): void 
   if (names.length > 0) print('Groups', names, (i) => cohorts.filter(({ group }) => group === names[i]));
 }
 
-function printMetrics(result: AggregateResult): void {
+/** Says whose cash a metric of several clusters is: the closing cash is their sum, but the lowest cash is not. */
+function nameCashOwner(label: string): string {
+  return label
+    .replace(/^closing cash,/, 'closing cash of all clusters,')
+    .replace(/^lowest cash,/, 'lowest cash of any one cluster,');
+}
+
+function printMetrics(result: AggregateResult, { clusters }: ResolvedScenario): void {
   const { measurements } = result;
   const whole: string[][] = [];
   const partial: string[][] = [];
@@ -226,7 +254,10 @@ function printMetrics(result: AggregateResult): void {
     const note = metric.name.startsWith(`adopted ${FIRST_TARIFF},`)
       ? ` (${labelOfTariff(FIRST_TARIFF)})`
       : '';
-    const row = [label + note, value === null ? '-' : figure(value)];
+    const row = [
+      (clusters.length > 1 ? nameCashOwner(label) : label) + note,
+      value === null ? '-' : figure(value),
+    ];
     const share = measurements.find((one) => one.metric.name === metric.coverage);
     if (share === undefined) whole.push(row);
     else partial.push([...row, `covers ${percent(share.numerator!, share.denominator!)}`]);

@@ -47,13 +47,22 @@ const UNITS: Partial<Record<ResolvedFault['kind'], Unit>> = {
 
 export function printFaults({ faults }: Summary, planned: readonly ResolvedFault[], say: Say): void {
   if (faults.length === 0) return;
+  const fired = faults.filter((fault) => fault.fired > 0);
+  say('Faults');
+  if (fired.length > 0) printFired(fired, planned, say);
+  if (fired.length < faults.length)
+    say(`  ${counted(faults.length - fired.length, 'fault')} never fired; see summary.json`);
+  say();
+}
+
+function printFired(faults: Summary['faults'], planned: readonly ResolvedFault[], say: Say): void {
   const units = new Map(planned.map((fault) => [labelOfFault(fault), UNITS[fault.kind]]));
   const rows = faults.map((fault) => {
     const [one, many] = units.get(fault.label) ?? ['target'];
     return {
       time: formatPeriod(fault),
       label: clip(fault.label, MAX_LABEL_LENGTH),
-      effect: fault.fired === 0 ? 'never fired' : counted(fault.affected, one, many),
+      effect: counted(fault.affected, one, many),
     };
   });
   rows.unshift({ time: 'time', label: '', effect: 'affected' });
@@ -61,7 +70,6 @@ export function printFaults({ faults }: Summary, planned: readonly ResolvedFault
     rows.reduce((most, row) => Math.max(most, row[column].length), 0);
   const timeWidth = widthOf('time');
   const labelWidth = Math.min(widthOf('label'), WIDTH - timeWidth - widthOf('effect') - 6);
-  say('Faults');
   for (const { time, label, effect } of rows) {
     const [first, ...rest] = wrap(label, labelWidth).map((part) => clip(part, labelWidth));
     say(`  ${time.padStart(timeWidth)}  ${first.padEnd(labelWidth)}  ${effect}`);
@@ -71,7 +79,6 @@ export function printFaults({ faults }: Summary, planned: readonly ResolvedFault
     say('  For cutLink, routes are the pairs of regions whose latency changed, and');
     say('  messages are those dropped for lack of a path. Requests are not counted.');
   }
-  say();
 }
 
 function formatPeriod({ beganUs, endedUs }: Summary['faults'][number]): string {

@@ -1,5 +1,6 @@
 import type { DecisionReport } from '../../sim/checks/decisions.ts';
 import { describeSeats } from '../../viz/decisions/election-text.ts';
+import type { Phase } from '../../sim/base/phases.ts';
 import { describePieces } from '../../sim/base/stream-pieces.ts';
 import type { ResolvedScenario } from '../../sim/scenario/resolved.ts';
 import type { LineCounts } from '../../sim/record/files.ts';
@@ -185,27 +186,33 @@ function printAgents({ agents }: Summary, say: Say): void {
 
 function printLatencies(summary: Summary, say: Say): void {
   const hasFaults = summary.faults.length > 0;
-  const rows = Object.entries(summary.latencyMsByRegion).map(([region, byPhase]) => [
-    region,
-    ...(hasFaults ? SHOWN_PHASES : SHOWN_PHASES.slice(0, 1)).map(([phase]) =>
-      formatPercentiles(byPhase[phase]),
-    ),
-  ]);
+  const regions = Object.entries(summary.latencyMsByRegion);
+  const rowsOf = (...phases: Phase[]): string[][] => [
+    ...(hasFaults ? [['', ...phases.map((phase) => PHASE_HEADINGS[phase])]] : []),
+    ...regions.map(([region, byPhase]) => [
+      region,
+      ...phases.map((phase) => formatPercentiles(byPhase[phase])),
+    ]),
+  ];
   const overall = formatPercentiles(summary.latencyMs);
-  if (hasFaults) rows.unshift(['', ...SHOWN_PHASES.map(([, heading]) => heading)]);
-  else rows.push(['all requests', overall]);
+  const rows: string[][] = [];
+  if (!hasFaults) rows.push(...rowsOf('before'), ['all requests', overall]);
+  else if (regions.every(([, { between }]) => between.count === 0))
+    rows.push(...rowsOf('before', 'during', 'after'));
+  // Four phases do not fit side by side.
+  else rows.push(...rowsOf('before', 'during'), ...rowsOf('between', 'after'));
   say("Latency, seconds: p50 / p95 / p99, by the user's home region");
   for (const line of alignColumns(rows, 78)) say(`  ${line}`);
   if (hasFaults) say(`  all requests, over the whole run: ${overall}`);
   say();
 }
 
-/** Requests sent between two faults appear only in summary.json. */
-const SHOWN_PHASES = [
-  ['before', 'before'],
-  ['during', 'during faults'],
-  ['after', 'after'],
-] as const;
+const PHASE_HEADINGS: Readonly<Record<Phase, string>> = {
+  before: 'before',
+  during: 'during faults',
+  between: 'between faults',
+  after: 'after',
+};
 
 function formatPercentiles({ p50, p95, p99 }: Latencies): string {
   if (p50 === null || p95 === null || p99 === null) return '–';

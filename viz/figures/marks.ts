@@ -5,7 +5,7 @@ import { checkFault } from '../../sim/aggregate/coverage.ts';
 import { Outages } from '../../sim/aggregate/fleet.ts';
 import type { ClusterEvent, RunRecords } from '../../sim/aggregate/records.ts';
 import { labelOfFault } from '../../sim/faults/faults.ts';
-import type { ResolvedScenario } from '../../sim/scenario/resolved.ts';
+import type { ResolvedFault, ResolvedScenario } from '../../sim/scenario/resolved.ts';
 import { unnumbered } from './names.ts';
 
 export interface Mark {
@@ -63,6 +63,10 @@ function markFaults({ faults, aggregate }: ResolvedScenario, months: number): Ma
     month: Math.floor(fault.atUs / monthUs) + 1,
     untilMonth: Math.min(months, Math.ceil(untilUs / monthUs)),
     kind: 'fault',
-    label: labelOfFault(fault) + (checkFault(fault).length > 0 ? ', not fully simulated' : ''),
+    label: labelOfOutage(fault),
   }));
+}
+
+export function labelOfOutage(fault: ResolvedFault): string {
+  return labelOfFault(fault) + (checkFault(fault).length > 0 ? ', not fully simulated' : '');
 }

@@ -70,6 +70,22 @@ describe('the report of an aggregate run', () => {
     );
   });
 
+  it('lists each fault with its month and its duration within the run', () => {
+    const scenario = load(
+      TOWN,
+      'faults=[{ at: 1.3mo, for: 10d, crash: town/gpu-1 }, { at: 2mo, crash: town/gpu-2 }]',
+    );
+    expect(reportOf(simulateAggregate(scenario), scenario).join('\n')).to.match(
+      /^Faults\n {2}month 2, for 10 days: crash town\/gpu-1\n {2}month 3, until the end: crash town\/gpu-2$/m,
+    );
+  });
+
+  it('says that the lowest cash is that of one cluster, and the closing cash that of all', () => {
+    expect(lines.join('\n')).to.match(
+      /closing cash of all clusters, EUR .*\n +lowest cash of any one cluster, EUR /,
+    );
+  });
+
   it('has a money table that adds up', () => {
     const header = lines.findIndex((line) => line.includes('closing cash'));
     let opening = 0;

@@ -73,6 +73,31 @@ describe('the report of a run', () => {
     expect(text).to.match(/^ {2}all requests, over the whole run: [\d.]+ \//m);
   });
 
+  it('shows the latency of requests sent between two faults, in 80 columns', () => {
+    const scenario = withFaults({ kind: 'pause', ...at(5, 6) }, { kind: 'pause', ...at(30, 32) });
+    const { world, checker } = simulate(scenario);
+    const summary = summarize(world, 'pass', [], 1, checker);
+    const latencies = (ms: number) => ({ ...summary.latencyMs, count: 1, p50: ms, p95: ms, p99: ms });
+    const byPhase = {
+      before: latencies(110),
+      during: latencies(220),
+      between: latencies(330),
+      after: latencies(440),
+    };
+    const lines = print({ ...summary, latencyMsByRegion: { 'americas/us-east': byPhase } }, scenario, false);
+    expect(lines.filter((line) => line.length > 80)).to.deep.equal([]);
+    const text = lines.join('\n');
+    expect(text).to.match(/before +during faults\n +americas\/us-east +0\.11 .* 0\.22\n/);
+    expect(text).to.match(/between faults +after\n +americas\/us-east +0\.33 .* 0\.44\n/);
+  });
+
+  it('counts the faults that never fired in one line', () => {
+    const late = [9_000, 9_100].map((s): ResolvedFault => ({ kind: 'pause', ...at(s, s + 1) }));
+    const text = linesOf({ kind: 'crash', ...at(10, 25) }, ...late).join('\n');
+    expect(text).to.match(/crash \S+ +1 node\n {2}2 faults never fired; see summary\.json\n\n/);
+    expect(linesOf(...late).join('\n')).to.match(/^Faults\n {2}2 faults never fired/m);
+  });
+
   it('names the currency of each cluster if they differ', () => {
     const month = { incomeMicros: 0, spentMicros: {}, leakageMicros: 0, arrearsMicros: 0, cashMicros: 0 };
     const money = [
