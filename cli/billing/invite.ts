@@ -15,7 +15,7 @@ import type { VoucherGateway } from '../../live/http/economy/vouchers-http.ts';
 import { PREPAID_TOKENS } from '../../sim/scenario/economy/resolve-economy.ts';
 import type { ClusterOptions } from '../connection/cluster-client.ts';
 import { counted, escapeControls, printError } from '../terminal/lines.ts';
-import { commandToSetLevel } from '../terminal/next-steps.ts';
+import { commandToSetLevel, printStepsWithoutTariff } from '../terminal/next-steps.ts';
 import { UsageError } from '../terminal/usage.ts';
 import { checkName, filterByName, labelOf } from './account-names.ts';
 import { invitationId, recordInvitation } from './invitations.ts';
@@ -69,6 +69,7 @@ export function inviteMember(name: string | undefined, options: InviteOptions): 
     const fees = describeFirstFees(ledger);
     if (fees !== null) printError(fees);
     printError(`To withdraw it: watershed ledger withdraw ${invitationId(terms)}`);
+    if (ledger.tariffs.length === 0) printStepsWithoutTariff();
     for (const peer of filterByName([...names.keys()], invitee, (one) => names.get(one)!))
       printError(
         `warning: the account ${labelOf(session, peer)} has this name already; to reopen an account, use watershed ledger subscribe`,

@@ -5,6 +5,8 @@ import type { Peer } from '../../core/kernel/peers.ts';
 import { CallFailed } from '../../live/client/caller.ts';
 import type { DecisionLog } from '../../live/client/decision-log.ts';
 import { isSameText } from '../../live/client/name-matching.ts';
+import type { ClusterClient } from '../connection/cluster-client.ts';
+import { escapeControls, quoteForShell } from '../terminal/lines.ts';
 import { UsageError } from '../terminal/usage.ts';
 import { isReplacementKey } from './key-replacement.ts';
 
@@ -28,21 +30,47 @@ export function checkNewName(log: DecisionLog, name: string, operator?: Peer): v
     throw new UsageError(`${name}: this name is taken or reserved; choose another`);
 }
 
-export function checkOperatorChanges(log: DecisionLog, changes: readonly Change[]): void {
+/** Tells an applicant to choose a validator that no operator, open proposal or other applicant has. */
+async function adviseNewApplication(
+  at: ClusterClient,
+  log: DecisionLog,
+  name: string,
+  admitted: readonly Change[],
+): Promise<string> {
+  const taken = [...assignedValidators(log), ...admitted.map(({ teller: validator }) => validator!)];
+  const free = (await at.cards(log.genesis.cluster)).find(({ id }) => !taken.includes(log.ids.peerOf(id)));
+  const node = free === undefined ? 'NODE' : quoteForShell(free.name);
+  const condition = free === undefined ? ', but no free one answers. Start or add one, and then run' : '';
+  return escapeControls(
+    `${name} must apply again with another node${condition}: watershed apply NEW_FILE --name ${quoteForShell(name)} --validator ${node} --key DIR`,
+  );
+}
+
+export async function checkOperatorChanges(
+  at: ClusterClient,
+  log: DecisionLog,
+  changes: readonly Change[],
+): Promise<void> {
   const admitted = admissionsIn(changes);
   for (const { name, subject } of admitted.filter((one) => !isReplacementKey(one)))
     checkNewName(log, name, subject!);
-  for (const { name, subject, teller: validator } of admitted) {
-    const rival = [...openAdmissions(log), ...admitted].find(
+  const isRemoved = (operator: Peer): boolean =>
+    changes.some(({ what, subject }) => CHANGES[what] === 'remove-operator' && subject === operator);
+  for (const [i, admission] of admitted.entries()) {
+    const { name, subject, teller: validator } = admission;
+    const rival = [...openAdmissions(log), ...admitted.slice(0, i)].find(
       (one) => one.teller === validator && one.subject !== subject,
     );
     if (rival !== undefined)
       throw new UsageError(
-        `${log.callNode(validator!)} is already proposed as the validator for ${rival.name}; ${name} must apply again with another node`,
+        `${log.callNode(validator!)} is already proposed as the validator for ${rival.name}; ${await adviseNewApplication(at, log, name, admitted)}`,
+      );
+    const holder = log.archive?.chain.rules.seats.find((seat) => seat.teller === validator)?.operator;
+    if (holder !== undefined && holder !== subject && !isRemoved(holder) && !isReplacementKey(admission))
+      throw new CallFailed(
+        `${log.callNode(validator!)} is ${log.callOperator(holder)}'s validator; ${await adviseNewApplication(at, log, name, admitted)}`,
       );
   }
-  const isRemoved = (operator: Peer): boolean =>
-    changes.some(({ what, subject }) => CHANGES[what] === 'remove-operator' && subject === operator);
   if (admitted.length === 0 && log.authority.operators.every(isRemoved))
     throw new UsageError('at least one operator must remain');
   // A removal with a value renews a temporary one.

@@ -32,7 +32,7 @@ import { isReplacementKey, withKeyReplacements } from './key-replacement.ts';
 import { findDecision, findProposal } from './find-proposal.ts';
 import { printError, escapeControls, printLine } from '../terminal/lines.ts';
 import { readJsonInput, writeOutput } from '../terminal/files.ts';
-import { printStepsAfterVoteToAdmit } from '../terminal/next-steps.ts';
+import { printStepsAfterVoteToAdmit, printStepsToUndoApplicantAccount } from '../terminal/next-steps.ts';
 import { admissionsIn, checkNewName, checkOperatorChanges, assignedValidators } from './operator-changes.ts';
 import { findUnknownLogs, findUnknownNames } from './unknown-names.ts';
 import type { YesOption } from '../terminal/confirm.ts';
@@ -125,7 +125,7 @@ export function propose(title: string, options: ProposeOptions): Promise<number>
         one.track === (wanted ?? one.track) &&
         isDeepStrictEqual(one.changes, changes),
     );
-    if (known === undefined) checkOperatorChanges(log, changes);
+    if (known === undefined) await checkOperatorChanges(at, log, changes);
     await checkAuditChanges({ at, url, log, identity }, changes);
     await checkRemovals({ at, url, log, identity }, changes);
     if (known === undefined) await confirmRemovals({ at, url, log, identity }, changes, 'propose', options);
@@ -356,9 +356,11 @@ export async function apply(
     );
   if (key === undefined || (options.scope !== 'council' && /^\d+$/.test(key)))
     throw new UsageError('--key must be a folder; a key is created there if it has none');
-  if (existsSync(file)) throw new UsageError(`${file} already exists`);
+  if (existsSync(file))
+    throw new UsageError(`${file} already exists; to apply again, delete it or name another file`);
   // A gateway answers only signed requests.
-  if (options.scope !== 'council' && gatewaysIn(options.dir) !== null) openApplicantKey(key);
+  const needsAccount = options.scope !== 'council' && gatewaysIn(options.dir) !== null;
+  if (needsAccount) openApplicantKey(key);
   const at = new ClusterClient(options);
   const { log } = await at.read(new LiveIds([])).catch((error: unknown) => {
     if (options.scope !== 'council' || !(error instanceof CallFailed) || error.code !== 'NOT_ADMITTED')
@@ -394,6 +396,7 @@ export async function apply(
     `Application written to ${file}, with ${escapeControls(card.name)} as your validator. Ask ${log.isCouncil ? 'a seat holder' : 'an operator'} to run: watershed propose "Admit ${name}" --admit ${file}${scopeFlagOf(log)}`,
   );
   printLine(`The voters should compare your key's fingerprint: ${fingerprintOf(id)}`);
+  if (needsAccount) printStepsToUndoApplicantAccount();
   if (!log.isCouncil) return 0;
   const holder = { subject: log.ids.peerOf(id), teller: log.ids.peerOf(card.id) };
   warnOfMissingPeerings(log, [changeOf('cluster', { name, value: 1, ...holder })]);

@@ -22,6 +22,8 @@ const DOWN = 3;
 
 const SAFE_TO_STOP =
   'No stored pod or billing record becomes unavailable. Services may still stop: API keys, sharing and votes need more than half of their hosts (both, if there are two), and refunds need every gateway.';
+const SAFE_TO_STOP_ALONE =
+  "Nothing that it has stored is lost. But it is the cluster's only node, so the ledger and all services are unavailable until it starts again.";
 
 /** `watershed node status`. Returns the exit code. */
 export async function status(folder: string, isJson: boolean): Promise<number> {
@@ -41,9 +43,8 @@ export async function status(folder: string, isJson: boolean): Promise<number> {
 }
 
 function describeBilling({ gap, isReplicated }: NonNullable<NodeStatus['billing']>): string {
-  const copies = isReplicated
-    ? 'other gateways have its usage records'
-    : 'some usage records may exist only here';
+  // A node without usage records also counts as replicated, even if there is no other gateway.
+  const copies = isReplicated ? 'no usage record exists only here' : 'some usage records may exist only here';
   return `${gap === null ? 'caught up' : 'not caught up'}; ${copies}`;
 }
 
@@ -111,7 +112,8 @@ function print(found: NodeStatus): void {
   if (found.governance !== null) printGovernance(found.governance);
   if (found.stop !== null) {
     console.log(`\nSafe to stop: ${found.stop.isSafe ? 'yes' : 'no'}.`);
-    if (found.stop.isSafe) for (const line of wrap(SAFE_TO_STOP, 78)) console.log(`  ${line}`);
+    const meaning = members.every((member) => member.state === 'left') ? SAFE_TO_STOP_ALONE : SAFE_TO_STOP;
+    if (found.stop.isSafe) for (const line of wrap(meaning, 78)) console.log(`  ${line}`);
     for (const { message } of found.stop.reasons) printLine(`  ${escapeControls(message)}`);
   } else if (pid !== null && cluster !== null)
     printLine('\nSafe to stop: unknown. The node is starting, or runs an earlier release.');

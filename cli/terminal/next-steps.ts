@@ -19,6 +19,7 @@ export function printStepsAfterKey(folder: string): void {
   printError('To become an operator of an existing cluster:');
   printError('  watershed ledger subscribe KEY      (one of its operators runs this)');
   printError(`  watershed apply FILE --name NAME --key ${folder}`);
+  printStepsToUndoApplicantAccount();
 }
 
 export function printStepsAfterApplication(fingerprint: string): void {
@@ -58,6 +59,11 @@ export function commandToSetLevel(name: string, level: string): string {
   return `watershed trust ${level === 'experimental' ? `revoke ${node}` : `attest ${node} --level ${level}`}`;
 }
 
+export function printStepsWithoutTariff(): void {
+  printError('There is no tariff yet, so use is free. To set prices, e.g.:');
+  printError('  watershed ledger tariff --fixed 3.50EUR --block 0.004EUR');
+}
+
 export function printStepsAfterFirstTariff(operators: number): void {
   printError('To adopt voting rules, after which every tariff needs a vote:');
   if (operators > 1) return printError('  watershed cluster sign --approve charter');
@@ -91,6 +97,14 @@ export function printStepsAfterCharter(tracks: readonly Track[]): void {
 export function printStepsAfterApplicantAccount(): void {
   printError("To become an operator, the key's owner runs:");
   printError('  watershed apply FILE --name NAME --key DIR');
+  printStepsToUndoApplicantAccount();
+}
+
+/** The reversal comes after the proposal, because an applicant needs the account to apply again. */
+export function printStepsToUndoApplicantAccount(): void {
+  printError('An account that was opened only to apply still incurs fees. To cancel them,');
+  printError('an operator reverses its entry after proposing the admission:');
+  printError('  watershed ledger reverse ENTRY      (without ENTRY, it lists the entries)');
 }
 
 export function printStepsAfterVoteToAdmit(): void {

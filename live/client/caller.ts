@@ -316,6 +316,8 @@ export async function fetchFrom(
     return new Response(bytes.length === 0 ? null : new Uint8Array(bytes), { status });
   } catch (error) {
     const outcome = error instanceof ExchangeError ? error.outcomeOf(request.method) : FINAL_REFUSAL;
-    throw new CallFailed(`no node answers at ${address}: ${(error as Error).message}`, outcome);
+    const isUntrusted = error instanceof ExchangeError && error.fault === 'untrusted';
+    const failure = isUntrusted ? 'cannot trust the server' : 'no node answers';
+    throw new CallFailed(`${failure} at ${address}: ${(error as Error).message}`, outcome);
   }
 }

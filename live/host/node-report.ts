@@ -23,6 +23,7 @@ import { listMajorityNotes } from '../ops/majority-checks.ts';
 import { listClockNotes, listEndedNotices } from '../ops/notice-notes.ts';
 import type { Note } from '../ops/problem.ts';
 import { listRecordNotes } from '../ops/record-notes.ts';
+import { listUpstreamNotes } from '../ops/upstream-notes.ts';
 import { rosterOf } from '../node/roster.ts';
 import type { Diagnosis } from '../ops/service-check.ts';
 import type { UpstreamConfig } from '../upstream/config.ts';
@@ -201,6 +202,7 @@ export async function reportRunning(host: AdminHost): Promise<NodeReport> {
       ...listEndedNotices(node, live.driver.readClocks()),
       ...listClockNotes(node, live.driver.readClocks(), resolve(folder)),
       ...listRecordNotes(live),
+      ...listUpstreamNotes(live.upstreams.values()),
       ...(mismatch ? [{ code: 'certificate-name', ...mismatch } as const] : []),
     ],
     isDiskFull: live.room.isFull,

@@ -36,7 +36,8 @@ export interface Note extends Pick<Finding, 'message' | 'remedy'> {
     | 'notice-ended'
     | 'clock-unconfirmed'
     | 'certificate-name'
-    | 'record-unsigned';
+    | 'record-unsigned'
+    | 'upstream-name';
 }
 
 /** Starts the second part of a remedy, which `node status` prints on a new line. */

@@ -10,13 +10,20 @@ type Server = UpstreamConfig['server'];
 const MIN_OLLAMA = '0.12.11';
 const CLOUD_NAME = /:([^:/]*-|\s*)cloud\s*$/i;
 
-/** Returns the kind of server, if it is a known one. Rejects with UpstreamError if it is down or refuses the API key. */
+interface Identification {
+  /** Undefined unless the server is of a known kind. */
+  readonly server: Server | undefined;
+  /** The names that the server lists, if `upstreamModel` is not among them and only a request can show whether it works. */
+  readonly otherNames?: readonly string[];
+}
+
+/** Identifies the server by its list of models. Rejects with UpstreamError if it is down or refuses the API key. */
 export async function identify(
   connection: Connection,
   { server, upstreamModel }: UpstreamConfig,
   signal?: AbortSignal,
-): Promise<Server | undefined> {
-  if (server === 'ollama') return server;
+): Promise<Identification> {
+  if (server === 'ollama') return { server };
   const { basePath, rootPath } = connection;
   // Other servers imitate /api/version, but not this page. Behind a proxy, it may fail although the API works.
   const hasOllamaPage = async (): Promise<boolean> =>
@@ -27,7 +34,7 @@ export async function identify(
     listing = await connection.read(`${basePath}/models`, undefined, signal).catch(ignoreMissingRoute);
   } catch (error) {
     ignoreLastingError(error as UpstreamError);
-    if (await hasOllamaPage()) return 'ollama';
+    if (await hasOllamaPage()) return { server: 'ollama' };
     throw error;
   }
   const models = objectsIn(parseObject(listing)?.['data']);
@@ -35,17 +42,18 @@ export async function identify(
   const owner = (own ?? models[0])?.['owned_by'];
   // Ollama gives a model's namespace as its owner, and the default namespace is `library`.
   const [, namespace = 'library'] = /([^/]+)\/[^/]+:latest$/.exec(String(own?.['id'])) ?? [];
-  if (own?.['owned_by'] === namespace) return 'ollama';
+  if (own?.['owned_by'] === namespace) return { server: 'ollama' };
+  const otherNames = own ? [] : models.map(({ id }) => id).filter((id) => typeof id === 'string');
   if (owner === 'llamacpp') {
     // llama.cpp lists its models without checking the API key.
     await connection.read(`${rootPath}/props`, undefined, signal).catch(ignoreMissingRoute);
-    return 'llama.cpp';
+    return { server: 'llama.cpp', otherNames };
   }
   if (owner === 'vllm') {
     if (own === undefined) throw new MissingModel();
-    return 'vllm';
+    return { server: 'vllm' };
   }
-  return (await hasOllamaPage()) ? 'ollama' : undefined;
+  return (await hasOllamaPage()) ? { server: 'ollama' } : { server: undefined, otherNames };
 }
 
 function ignoreErrorStatus(error: UpstreamError): void {

@@ -60,6 +60,8 @@ export class Upstream implements Backend {
   private isIdentified = false;
   private isWarm = false;
   private running = 0;
+  private listedInstead: readonly string[] = [];
+  private hasAnswered = false;
 
   /** Reads the API key, but does not contact the server. Throws UpstreamConfigError if the key is missing. */
   constructor(config: UpstreamConfig, limits: Partial<Limits> = {}) {
@@ -70,6 +72,11 @@ export class Upstream implements Backend {
       ...silence,
       ...limits,
     });
+  }
+
+  /** The names that the server lists instead of `upstreamModel`. Empty once a job has succeeded under that name. */
+  get otherNames(): readonly string[] {
+    return this.hasAnswered ? [] : this.listedInstead;
   }
 
   /** Probes the server now, and then periodically. Some servers answer nothing else during a job, so jobs replace probes. */
@@ -111,6 +118,7 @@ export class Upstream implements Backend {
         : this.generateWithinBudget(task, job));
       // A job that was cancelled before its first token may have interrupted the loading of the model.
       this.isWarm = !job.signal?.aborted || result.generatedTokens > 0;
+      this.hasAnswered ||= this.isWarm;
       if (this.isWarm) this.health.noteJob(null);
       return {
         ...result,
@@ -149,7 +157,8 @@ export class Upstream implements Backend {
 
   private async identify(signal?: AbortSignal): Promise<void> {
     try {
-      const server = await identify(this.connection, this.entry, signal);
+      const { server, otherNames = [] } = await identify(this.connection, this.entry, signal);
+      this.listedInstead = otherNames;
       // An inconclusive probe must not turn off the options that prevent truncation and cache sharing.
       if (server !== undefined) this.config = { ...this.entry, server };
       this.isIdentified = true;

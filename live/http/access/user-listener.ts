@@ -59,7 +59,7 @@ export async function checkUserPort({ users, launch }: LiveConfig): Promise<void
 }
 
 function listenFailure({ host, port }: UsersConfig, code: string | undefined, isAnonymous: boolean): Error {
-  const remedy = isAnonymous ? 'free that port' : 'change users.host or users.port';
+  const remedy = isAnonymous ? 'free that port' : 'change users.host or users.port in node.yaml';
   return new Error(`cannot listen for users on ${host}:${port} (${code}); ${remedy}`);
 }
 

@@ -362,6 +362,22 @@ describe('an upstream', () => {
       expect(upstream.health.report).to.deep.equal({ state: 'up', problem: null });
     });
 
+    it('stays up if the server lists only other names, and reports them until a request succeeds', async () => {
+      const namesAfterListing = async (...ids: string[]) => {
+        server.onProbe = (response) => response.end(JSON.stringify({ data: ids.map((id) => ({ id })) }));
+        expect(await probed()).to.equal('up');
+        return upstream.otherNames;
+      };
+      expect(await namesAfterListing('a', 'inner')).to.deep.equal([]);
+      expect(await namesAfterListing('inner:latest')).to.deep.equal([]);
+      expect(await namesAfterListing('a', 'b')).to.deep.equal(['a', 'b']);
+      await failure(reply(400, ''));
+      expect(upstream.otherNames).to.deep.equal(['a', 'b']);
+      server.script = answer('x');
+      await run();
+      expect(await namesAfterListing('a', 'b')).to.deep.equal([]);
+    });
+
     it('tells only the operator which model name a failed request used', async () => {
       server.script = reply(404, '');
       expect(await run().catch(String))
