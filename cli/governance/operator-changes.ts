@@ -54,10 +54,7 @@ export async function checkOperatorChanges(
   const admitted = admissionsIn(changes);
   for (const { name, subject } of admitted.filter((one) => !isReplacementKey(one)))
     checkNewName(log, name, subject!);
-  const isRemoved = (operator: Peer): boolean =>
-    changes.some(({ what, subject }) => CHANGES[what] === 'remove-operator' && subject === operator);
-  for (const [i, admission] of admitted.entries()) {
-    const { name, subject, teller: validator } = admission;
+  for (const [i, { name, subject, teller: validator }] of admitted.entries()) {
     const rival = [...openAdmissions(log), ...admitted.slice(0, i)].find(
       (one) => one.teller === validator && one.subject !== subject,
     );
@@ -66,11 +63,13 @@ export async function checkOperatorChanges(
         `${log.callNode(validator!)} is already proposed as the validator for ${rival.name}; ${await adviseNewApplication(at, log, name, admitted)}`,
       );
     const holder = log.archive?.chain.rules.seats.find((seat) => seat.teller === validator)?.operator;
-    if (holder !== undefined && holder !== subject && !isRemoved(holder) && !isReplacementKey(admission))
+    if (holder !== undefined && holder !== subject)
       throw new CallFailed(
         `${log.callNode(validator!)} is ${log.callOperator(holder)}'s validator; ${await adviseNewApplication(at, log, name, admitted)}`,
       );
   }
+  const isRemoved = (operator: Peer): boolean =>
+    changes.some(({ what, subject }) => CHANGES[what] === 'remove-operator' && subject === operator);
   if (admitted.length === 0 && log.authority.operators.every(isRemoved))
     throw new UsageError('at least one operator must remain');
   // A removal with a value renews a temporary one.
