@@ -8,6 +8,7 @@ import type { Certificate, Genesis } from '../../../core/schema/admission-docume
 import { presentSinceWallUs, termAt } from '../../../core/trust/genesis.ts';
 import { certify, operatorNames } from '../../base/configure.ts';
 import { attestedTrust, VERIFIED } from '../../../core/trust/attestation.ts';
+import { isAttestor } from '../../../core/trust/authority.ts';
 import { hadNodeFault } from '../../invariants/fault-model/history.ts';
 import type { Machine } from '../../world/machine.ts';
 import { WALL_EPOCH_US } from '../../base/clocks.ts';
@@ -105,10 +106,10 @@ export class Operators implements Population {
   isVerifiedAt(member: Machine, subject: Machine): boolean {
     const { config, pure } = member.node;
     const renumber = (peer: number): number => pure.peerOf(subject.node.pure.idOf(peer));
-    const attestations = subject.node.config.attestations.map((one) => ({
-      ...one,
-      issuer: renumber(one.issuer),
-    }));
+    // `attestedTrust` leaves it to its caller to reject the attestations of former attestors.
+    const attestations = subject.node.config.attestations
+      .map((one) => ({ ...one, issuer: renumber(one.issuer) }))
+      .filter(({ issuer }) => isAttestor(config, issuer));
     const claim = { id: renumber(subject.node.self), claimedTrust: VERIFIED };
     return attestedTrust(config, this.world.stepper.clockOf(member), claim, attestations, -1) === VERIFIED;
   }
