@@ -2,7 +2,14 @@
 import { CHANGES } from '../../core/governance/documents/changes.ts';
 import { sortedOpenDocuments } from '../../core/governance/log/archive.ts';
 import { findActiveEffects } from '../../core/governance/rules/effects.ts';
-import { adviseInvitation, isUp, sortByName, withRole, type ClusterView } from './cluster-view.ts';
+import {
+  adviseInvitation,
+  isUp,
+  sortByName,
+  withRole,
+  type ClusterView,
+  type MemberView,
+} from './cluster-view.ts';
 import { findReset, knowsMajorities } from './majority-checks.ts';
 import { idsOf, shellWord, type RecoveryStep } from './problem.ts';
 import { findQuorumStep, type LogView } from './validator-checks.ts';
@@ -31,7 +38,7 @@ export function findRemovalSteps(view: ClusterView, log: LogView | null, folder:
     reset: findReset(view, folder),
     beforeVote:
       findGatewayStep(view, folder) ??
-      (log === null ? findCharterStep(view, folder) : findQuorumStep(log, folder)),
+      (log === null ? (findCatchUpStep(view) ?? findCharterStep(view, folder)) : findQuorumStep(log, folder)),
     removed: removed.map((peer) => view.node.pure.idOf(peer)),
     proposals: open.flatMap(([id, { proposal }]) => {
       const { changes } = proposal!;
@@ -48,6 +55,17 @@ function findGatewayStep(view: ClusterView, folder: string): RecoveryStep | null
   return {
     lost: idsOf(gateways),
     advice: `Operators vote through a gateway, so add a node with that role. Until then, \`watershed cluster sign\` needs --folder on this machine. ${adviseInvitation(folder, applicants)}`,
+  };
+}
+
+/** A new node gets the log some seconds after it has joined, so its lack of one does not show that the cluster has none. */
+function findCatchUpStep({ members }: ClusterView): RecoveryStep | null {
+  const lengthAt = ({ report }: MemberView): number => report?.records?.decisions ?? 0;
+  const ahead = members.find((one) => lengthAt(one) > lengthAt(members[0]));
+  if (ahead === undefined) return null;
+  return {
+    lost: [],
+    advice: `This node has not yet received the decision log that ${ahead.name} has, which may already remove nodes. Repeat the status in a minute, or run it on ${ahead.name}.`,
   };
 }
 
