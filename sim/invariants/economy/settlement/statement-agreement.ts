@@ -1,5 +1,6 @@
 import type { Statement } from '../../../../core/economy/ledger/settlement-documents.ts';
-import { ANSWER } from '../../../../core/schema/kinds.ts';
+import type { Envelope } from '../../../../core/kernel/envelope.ts';
+import { ANSWER, JOIN, LEFT } from '../../../../core/schema/kinds.ts';
 import type { Machine } from '../../../world/machine.ts';
 import type { World } from '../../../world/world.ts';
 import { withinModel } from '../../fault-model/limits.ts';
@@ -14,18 +15,28 @@ export class StatementAgreementCheck extends Guarantee {
   readonly holds = withinModel('settlements');
   readonly promise =
     'two clusters never hold different statements for one period, and never settle more than the cost of the answers that crossed their border';
-  readonly watches = { sent: [ANSWER], ticks: true } as const;
+  readonly watches = { handled: [JOIN], sent: [ANSWER, LEFT], ticks: true } as const;
   /** `costs` has the highest possible cost of each answer. `served` has totals by serving cluster, served cluster and currency. */
   private readonly costs = new Map<string, number>();
   private readonly served = new Map<string, number>();
   /** The first statement seen for each account and number. `judged` has the last number checked at each node. */
   private readonly firsts = new Map<string, { readonly statement: Statement; readonly by: string }>();
   private readonly judged = new Map<string, number>();
+  /** The nodes that have reported their departure, and have not been told to rejoin. */
+  private readonly gone = new Set<Machine>();
+
+  override onHandled({ machines, operators }: World, { from, to }: Envelope): void {
+    if (operators.holds(from)) this.gone.delete(machines[to]);
+  }
 
   override onSent(
     world: World,
-    { from, to, origin, originBoot, n, body }: Sent<StatementAgreementCheck>,
+    { kind, from, to, origin, originBoot, n, body }: Sent<StatementAgreementCheck>,
   ): void {
+    if (kind === LEFT) {
+      this.gone.add(world.machines[from]);
+      return;
+    }
     const server = world.machines[from];
     const served = world.machines[to];
     if (server === undefined || served === undefined || server.cluster === served.cluster) return;
@@ -58,7 +69,9 @@ export class StatementAgreementCheck extends Guarantee {
   ): void {
     const { statements, account } = held;
     const of = `${names.join(' ')} ${account.currency}`;
-    const key = `${machine.index} ${machine.startCount} ${of}`;
+    const hasLeft = this.gone.has(machine);
+    // A bridge that rejoins is judged again.
+    const key = `${machine.index} ${machine.startCount} ${hasLeft} ${of}`;
     const last = statements.at(-1);
     // A statement is not published until it is on disk.
     if (
@@ -80,6 +93,8 @@ export class StatementAgreementCheck extends Guarantee {
         );
     }
 
+    // A statement that reaches a bridge's disk after it has left is not its cluster's, unless a member adopts it.
+    if (hasLeft) return;
     for (const statement of statements) {
       const first = this.firsts.get(`${of} ${statement.number}`);
       if (first === undefined) this.firsts.set(`${of} ${statement.number}`, { statement, by: name });

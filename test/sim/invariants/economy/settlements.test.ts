@@ -1,7 +1,7 @@
 import { expect } from 'chai';
 import { SETTLEMENT_QUERY, SETTLEMENT_PAGE } from '../../../../core/economy/settlement/messages.ts';
 import type { StatementItem, Remittance } from '../../../../core/economy/ledger/settlement-documents.ts';
-import { ANSWER, CROSS, NOTED, REFUSED } from '../../../../core/schema/kinds.ts';
+import { ANSWER, CROSS, JOIN, LEFT, NOTED, REFUSED } from '../../../../core/schema/kinds.ts';
 import { LIFELINE, PAID } from '../../../../core/schema/priority.ts';
 import { unsettledMonths, unsignedMonths } from '../../../../sim/checks/unmet-money.ts';
 import { accountsAt } from '../../../../sim/invariants/economy/settlement/agreed-prices.ts';
@@ -130,6 +130,29 @@ describe('settlement invariants', () => {
       what.includes('hold different statements'),
     );
     expect(contradictions).not.to.deep.equal([]);
+  });
+
+  it('settlements-true does not compare the statements of a bridge that has left, until it rejoins', () => {
+    // A full disk can delay a statement's write until its signer has left, and a successor has signed another.
+    const invariant = new StatementAgreementCheck(new Lineage());
+    const [france, brazil] = ['france', 'brazil'].map((cluster) =>
+      world.machines.find(({ spec }) => spec.name === `${cluster}/bridge-1`)!,
+    );
+    const operator = world.operators.operatorOf(france!);
+    const body = { contextTokens: 1e9, generatedTokens: 0 };
+    invariant.onSent(world, testEnvelope({ kind: ANSWER, from: brazil!.peer, to: france!.peer, body }));
+    const { statements } = writtenAccounts(france!)[0]!;
+    const [genuine] = statements;
+    const judge = (): string[] => {
+      statements[0] = { ...genuine!, items: 'others' };
+      invariant.onTick(world);
+      statements[0] = genuine!;
+      return invariant.breaches.map(({ what }) => what);
+    };
+    invariant.onSent(world, testEnvelope({ kind: LEFT, from: france!.peer, to: operator }));
+    expect(judge()).to.deep.equal([]);
+    invariant.onHandled(world, testEnvelope({ kind: JOIN, from: operator, to: france!.peer }));
+    expect(judge().join()).to.match(/^france\/bridge-1 and .* hold different statements/);
   });
 
   it('settlements-whole detects duplicate, mispriced and omitted items', () => {
