@@ -17,7 +17,7 @@ import { extensionEndWallUs, minOpenUs } from './log/validation.ts';
 import type { Entry, Offer, Poll, Proposal, Vote } from './documents/documents.ts';
 import { selectAppointments } from './log/appointments.ts';
 import { isValidEntry, makeEntry, makeRoster, type EntryEvidence } from './log/entries.ts';
-import { findEvidence } from './log/evidence.ts';
+import { hasEvidence } from './log/evidence.ts';
 import {
   governanceRecordOf,
   logKeyOf,
@@ -123,8 +123,7 @@ function signPolls(step: GovernanceStep, state: Governance, operator: Peer): num
     const isLost = (poll: Poll): boolean =>
       now.wallUs >= lostWallUs &&
       now.wallUs > poll.wallUs &&
-      findEvidence([poll], electorate, { ballots, delegations: openDocumentsOf(archive, 'delegation') }) ===
-        null;
+      !hasEvidence(poll, electorate, { ballots, delegations: openDocumentsOf(archive, 'delegation') });
     const isPollSigned = polls.some(
       (poll) =>
         poll.proposal === id &&
@@ -205,7 +204,7 @@ function makeLate(
   if (step.now.wallUs < endOf(archive, id, proposal, track) + LOST_US) return null;
   const operators = chain.electorate.map(({ operator }) => operator);
   const ballots = evidence.ballots.filter((one) => one.proposal === id);
-  const isFound = (poll: Poll): boolean => findEvidence([poll], operators, { ...evidence, ballots }) !== null;
+  const isFound = (poll: Poll): boolean => hasEvidence(poll, operators, { ...evidence, ballots });
   return makeEntry(pure, chain, proposal, {
     ...evidence,
     polls: evidence.polls.filter((poll) => poll.proposal === id && isFound(poll)),

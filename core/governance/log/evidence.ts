@@ -38,7 +38,18 @@ export function findEvidence(
   operators: readonly Peer[],
   known: Signed,
 ): Signed | null {
-  const named = listedIn(polls, operators);
+  return findSigned(listedIn(polls, operators), operators, known);
+}
+
+/**
+ * Returns true if everything that one poll lists has evidence. `findEvidence` cannot tell, because with four or more
+ * operators it ignores whatever only one poll lists.
+ */
+export function hasEvidence(poll: Poll, operators: readonly Peer[], known: Signed): boolean {
+  return findSigned(poll, operators, known) !== null;
+}
+
+function findSigned(named: CountedBallots, operators: readonly Peer[], known: Signed): Signed | null {
   const hasVote = ({ operator }: { readonly operator: Peer }): boolean => operators.includes(operator);
   const ballots = named.ballots.filter(hasVote).map((one) => findBallots(known.ballots, one));
   const delegations = named.delegations.filter(hasVote).map((one) => findDelegations(known.delegations, one));

@@ -8,7 +8,9 @@ import {
 } from '../../../../core/governance/documents/documents.ts';
 import { nameOf } from '../../../../core/governance/documents/hashes.ts';
 import { GOVERNANCE_SYNC, GOVERNANCE_GOSSIP } from '../../../../core/governance/gossip.ts';
-import { Assembly, change } from '../assembly.ts';
+import { dropDocument } from '../../../../core/governance/log/archive.ts';
+import { SECOND_US } from '../../../../core/kernel/time.ts';
+import { Assembly, change, QUICK } from '../assembly.ts';
 
 /**
  * Returns each node's outcome of a vote among three operators. The third submits `first` in time, and `more`
@@ -118,6 +120,32 @@ describe('vote counting with late or missing documents', () => {
     expect(isCounted(), 'the ballot may still arrive').to.deep.equal([false, false]);
     assembly.advance(20);
     expect(isCounted()).to.deep.equal([true, true]);
+  });
+
+  it('R8.2-5: finishes when all of four validators have lost a ballot that their early and final polls list', () => {
+    const withEarlyPolls = QUICK.map((track) => ({ ...track, swingUs: 10 * SECOND_US }));
+    const assembly = new Assembly(4, [], withEarlyPolls).found();
+    const { rig } = assembly;
+    const proposal = assembly.propose(1, 'policy', [change('parameter', { name: 'retries', value: 5 })]);
+    for (const by of [1, 2, 3]) assembly.vote(by, proposal, true);
+    assembly.vote(4, proposal, false);
+    assembly.advance(55);
+    rig.drops = ({ kind }) => kind === GOVERNANCE_GOSSIP || kind === GOVERNANCE_SYNC;
+    assembly.advance(7);
+    const archives = assembly.nodes.map((node) => assembly.stateOf(node).archive);
+    const lost = nameOf(rig.cast, 'ballot', { proposal, operator: assembly.operator(4), choice: [NO] });
+    const now = { monoUs: rig.nowUs, wallUs: assembly.wallUs };
+    for (const archive of archives) {
+      expect(archive.open.has(lost)).to.equal(true);
+      dropDocument({ pure: rig.cast, now, archive, keep: () => {} }, lost);
+    }
+    rig.drops = () => false;
+    const counts = () => archives.map(({ decisions }) => decisions.map(({ entry }) => entry.count));
+    assembly.advance(15);
+    expect(counts(), 'the ballot may still arrive').to.deep.equal([[], [], [], []]);
+    assembly.advance(20);
+    const passed = [{ outcome: PASSED, yes: 3, no: 0, abstained: 0, electorate: 4 }];
+    expect(counts()).to.deep.equal([passed, passed, passed, passed]);
   });
 
   it('R8.2-5: finishes after a partitioned node accepts a ballot from a removed operator', () => {
