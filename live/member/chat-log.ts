@@ -23,16 +23,19 @@ export class ChatLog {
   onOpen = (): void => undefined;
   private readonly replies = new Map<string, HTMLElement>();
   private readonly unsaved = new Set<Turn>();
+  private lastRead = Promise.resolve();
 
   constructor(account: string) {
-    this.store = new Conversations(account, (id) => id === this.conversation.id && void this.refresh());
+    this.store = new Conversations(account, (id) => void this.refresh(id));
   }
 
   /** Reopens this tab's conversation. A new tab shows the latest one. */
   async restore(): Promise<void> {
     try {
       const id = sessionStorage.getItem(OPEN);
-      this.open(id === null ? (await this.store.list())[0] : await this.store.find(id));
+      await this.queueRead(async () =>
+        this.open(id === null ? (await this.store.list())[0] : await this.store.find(id)),
+      );
     } catch (error) {
       this.warning.replaceChildren(problem(`Saved chats cannot be read. ${describeError(error)}`));
     }
@@ -49,12 +52,21 @@ export class ChatLog {
   }
 
   /** Shows the changes of other tabs, unless that would discard text that only this tab has. */
-  async refresh(): Promise<void> {
-    const shown = this.conversation;
-    const stored = await this.store.find(shown.id).catch(() => shown);
-    const isAhead = shown.turns.some((turn) => turn === this.active || this.unsaved.has(turn));
-    const isSame = JSON.stringify(stored?.turns ?? []) === JSON.stringify(shown.turns);
-    if (shown === this.conversation && !isAhead && !isSame) this.open(stored);
+  refresh(id = this.conversation.id): Promise<void> {
+    return this.queueRead(async () => {
+      const shown = this.conversation;
+      if (shown.id !== id) return;
+      const stored = await this.store.find(id).catch(() => shown);
+      const isAhead = shown.turns.some((turn) => turn === this.active || this.unsaved.has(turn));
+      const isSame = JSON.stringify(stored?.turns ?? []) === JSON.stringify(shown.turns);
+      if (shown === this.conversation && !isAhead && !isSame) this.open(stored);
+    });
+  }
+
+  /** Reads run one at a time, because each may replace the conversation that the next one compares with. */
+  private queueRead(read: () => Promise<void>): Promise<void> {
+    this.lastRead = this.lastRead.then(read, read);
+    return this.lastRead;
   }
 
   /** Adds or redraws a turn, if its conversation is still open. */

@@ -35,6 +35,11 @@ const TOO_LONG = [
   { message: 'max_tokens must be at least 1, got -7584.', param: 'max_tokens' },
 ];
 const TRIMMED = 'did not see the oldest part';
+/** Keeps the results of IndexedDB's transactions in `held`, for the test to deliver. */
+const HOLD_STORAGE_RESULTS = `window.held = [];
+  Object.defineProperty(IDBTransaction.prototype, 'oncomplete', {
+    set(deliver) { this.addEventListener('complete', () => held.push(deliver)); },
+  });`;
 
 describe('the member page in daily use @browser', function () {
   this.timeout(240_000);
@@ -162,6 +167,26 @@ describe('the member page in daily use @browser', function () {
     await press(phone, 'Tell me about rivers');
     await see(phone, 'Danube');
   });
+
+  for (const moment of ['while it loads', 'after it has loaded'])
+    it(`shows the final answer in a second tab whose storage is slow ${moment}`, async () => {
+      await press(phone, 'New chat');
+      model.script = answer('Upstream');
+      await converse('Source');
+      const tab = await phone.context().newPage();
+      await tab.addInitScript(HOLD_STORAGE_RESULTS);
+      await tab.goto(phone.url());
+      await tab.waitForFunction('held.length > 0');
+      if (moment === 'after it has loaded') {
+        await tab.evaluate('held.shift()()');
+        await see(tab, 'Upstream');
+      }
+      model.script = answer('Downstream');
+      await converse('Mouth');
+      await tab.evaluate('held.push = (deliver) => deliver(); held.forEach((deliver) => deliver())');
+      await tab.locator('[role=log] > :last-child', { hasText: /Downstream.*Cost:/ }).waitFor();
+      await tab.close();
+    });
 
   it('keeps formulas, folds reasoning that the template opened, and copies an answer and its code', async () => {
     const formulas = String.raw`2*3*4 is \(\{a\}_1 *b* <b>\)`;
