@@ -32,7 +32,16 @@ interface Receiver {
   readonly partners: ReadonlyMap<string, Partner>;
 }
 
-/** Returns the partner with the report merged, or the stored partner if the report is outdated. Throws ClusterError. */
+export class RefusedReport extends ClusterError {
+  readonly reason: Reason;
+
+  constructor(cluster: string, reason: Reason) {
+    super(`the report of cluster ${cluster} is refused: ${explain(reason)}`);
+    this.reason = reason;
+  }
+}
+
+/** Returns the partner with the report merged, or the stored partner if the report is outdated. Throws RefusedReport. */
 export function mergeReport(receiver: Receiver, report: Report): Partner {
   const { ids } = receiver;
   const { record, bridge } = report;
@@ -41,7 +50,7 @@ export function mergeReport(receiver: Receiver, report: Report): Partner {
   const isOld = held !== undefined && !isNewer(report, held.report);
   if (isOld && report.decisions === held.report.decisions) return held;
   const refuse = (reason: Reason): never => {
-    throw new ClusterError(`the report of cluster ${record.genesis.cluster} is refused: ${explain(reason)}`);
+    throw new RefusedReport(record.genesis.cluster, reason);
   };
   const error = findAddressingError(receiver, report, held === undefined);
   if (error !== null) refuse(error);

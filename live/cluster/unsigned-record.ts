@@ -1,13 +1,9 @@
 /** Diagnoses a cluster record that too few of the current operators have signed, which new partners refuse. */
 import { ReportWriter } from '../../core/board/report-writer.ts';
-import { mergeReport } from '../../core/board/reports.ts';
-import { ClusterError } from '../../core/board/shapes.ts';
-import { because, explain } from '../../core/wording/reason.ts';
+import { mergeReport, RefusedReport } from '../../core/board/reports.ts';
+import { codeOf } from '../../core/wording/reason.ts';
 import type { LiveNode } from '../node/live-node.ts';
 import { signerOf, type LiveBoard } from './live-board.ts';
-
-/** A ClusterError carries no reason code, so its text identifies the reason. */
-const UNSIGNED = explain(because('report-record-unsigned'));
 
 /** The latest result for each board. Metrics ask often, and the check verifies the whole decision log. */
 const checked = new WeakMap<LiveBoard, Pick<LiveBoard, 'revision' | 'authority'> & { isRefused: boolean }>();
@@ -35,7 +31,7 @@ function isRefusedByNewPartner(live: LiveNode, board: LiveBoard): boolean {
     mergeReport({ ids, genesis, authority, wallUs, partners: new Map() }, report);
     return false;
   } catch (error) {
-    if (!(error instanceof ClusterError)) throw error;
-    return error.message.includes(UNSIGNED);
+    if (!(error instanceof RefusedReport)) throw error;
+    return codeOf(error.reason) === 'report-record-unsigned';
   }
 }
