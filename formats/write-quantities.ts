@@ -1,7 +1,11 @@
-import { MINUTE_US, MS_US, SECOND_US } from '../core/kernel/time.ts';
+import { HOUR_US, MINUTE_US, MS_US, SECOND_US } from '../core/kernel/time.ts';
 import { isAmbiguous } from './numbers.ts';
+import { parseGap } from './units.ts';
 
 /** Formats quantities in scenario syntax without rounding. This is the inverse of `units.ts`. */
+
+/** The most decimals that the parser accepts. */
+const MAX_DECIMALS = 9;
 
 /** `2min`, `37.25s`, `250ms`. */
 export function writeDuration(us: number): string {
@@ -40,6 +44,16 @@ export function writeSize(bytes: number): string {
 export function writeBandwidth(bytesPerSecond: number): string {
   if (bytesPerSecond >= 1e6 && bytesPerSecond % 1e5 === 0) return `${decimal(bytesPerSecond, 6)}MB/s`;
   return `${decimal(bytesPerSecond, 3)}kB/s`;
+}
+
+/** Formats the mean time between events as the shortest rate that parses back to it, e.g. `600/h`. */
+export function writeRate(gapUs: number): string {
+  for (let digits = 0; digits <= MAX_DECIMALS; digits++) {
+    const text = `${(HOUR_US / gapUs).toFixed(digits)}/h`;
+    if (parseGap(text) === gapUs) return text;
+  }
+  // The largest unit is the most precise for rare events.
+  return `${((24 * HOUR_US) / gapUs).toFixed(MAX_DECIMALS)}/d`;
 }
 
 /** Divides an integer by a power of ten exactly, and omits trailing zeros. */

@@ -3,6 +3,7 @@ import { isTraced } from '../base/trace-rows.ts';
 import type { Parameters } from '../../core/schema/parameters.ts';
 import { SECOND_US } from '../../core/kernel/time.ts';
 import { planRecoveryPhase } from './base/recovery-phase.ts';
+import { withoutLate } from './base/late-activity.ts';
 import { expectationsUnderFaults } from './base/expectations.ts';
 import { keepWithinModel, keepTolerated } from './faults/within-model.ts';
 import { drawRunSetup, type RunSetup } from './run-length.ts';
@@ -366,20 +367,6 @@ export function underSchedule(
   };
   const recovery = skipsRecovery === true ? {} : { calm: scenario.calm ?? DEFAULT_RECOVERY };
   return planRecoveryPhase({ ...applied, ...withoutLate(applied), ...recovery }, scenario.calm === undefined);
-}
-
-/** Stops all new activity at the end of a shortened run, because the run may continue while recovery completes. */
-function withoutLate(scenario: ResolvedScenario): Partial<ResolvedScenario> {
-  const { durationUs, workloads, pods, agents, orders, rollouts } = scenario;
-  const stop = <Group extends { readonly untilUs: number }>(group: Group): Group =>
-    group.untilUs > durationUs ? { ...group, untilUs: durationUs } : group;
-  return {
-    workloads: workloads.map(stop),
-    ...(pods === undefined ? {} : { pods: pods.map(stop) }),
-    ...(agents === undefined ? {} : { agents: agents.map(stop) }),
-    ...(orders === undefined ? {} : { orders: orders.filter(({ atUs }) => atUs < durationUs) }),
-    ...(rollouts === undefined ? {} : { rollouts: rollouts.filter(({ atUs }) => atUs < durationUs) }),
-  };
 }
 
 function withVotingBodies(

@@ -2,6 +2,7 @@ import { fewerOf } from './smaller-schedules.ts';
 import { parseDuration, parseGap } from '../../../formats/units.ts';
 import { writeDuration } from '../../../formats/write-quantities.ts';
 import type { RawScenario } from '../../scenario/raw-scenario.ts';
+import { writeSides } from '../../scenario/faults/write-faults.ts';
 import { shorten } from './write-schedule.ts';
 import { asDecimal } from '../../scenario/decimal-points.ts';
 
@@ -13,6 +14,7 @@ export const SCENARIO_REDUCERS: readonly Smaller[] = [
   withoutTime,
   withoutSections,
   withoutEntries,
+  withSimplerSelectors,
   withoutClusters,
   withoutNodes,
   withFewerPeople,
@@ -69,6 +71,25 @@ function* withoutEntries(written: RawScenario): Generator<RawScenario> {
   const parameters = (written['parameters'] ?? {}) as Fields;
   for (const fewer of fewerOf(Object.entries(parameters), 1))
     yield { ...written, parameters: Object.fromEntries(fewer) };
+}
+
+/** Splits a fault with `pairs` into one fault per pair, which is easier to read and to shrink. */
+function* withSimplerSelectors(written: RawScenario): Generator<RawScenario> {
+  const faults = (written['faults'] ?? []) as Fields[];
+  for (const [i, fault] of faults.entries())
+    for (const [kind, effect] of Object.entries(fault)) {
+      if (typeof effect !== 'object' || effect === null || !('pairs' in effect)) continue;
+      const { pairs, ...others } = effect as Fields;
+      const { sides, bothWays = false } = pairs as {
+        sides: Record<'from' | 'to', string | string[]>[];
+        bothWays?: boolean;
+      };
+      const split = sides.map(({ from, to }) => ({
+        ...fault,
+        [kind]: { ...writeSides({ from: [from].flat(), to: [to].flat() }, bothWays), ...others },
+      }));
+      yield { ...written, faults: faults.toSpliced(i, 1, ...split) };
+    }
 }
 
 function* withoutClusters(written: RawScenario): Generator<RawScenario> {

@@ -3,8 +3,9 @@ import { parseDuration } from '../../../formats/units.ts';
 import { agentsStopUs } from '../../scenario/agents/resolve-agents.ts';
 import { podsStopUs } from '../../scenario/pods/resolve-pods.ts';
 import { usersStopUs } from '../../scenario/places/workload-context.ts';
-import type { ResolvedScenario } from '../../scenario/resolved.ts';
-import { writeFault, writeAdversaries, type FaultTargets } from '../../scenario/faults/write-faults.ts';
+import { lostValidatorsOf } from '../../generators/base/recovery-phase.ts';
+import type { ResolvedCalm, ResolvedScenario } from '../../scenario/resolved.ts';
+import { writeExactFault, writeAdversaries, type FaultTargets } from '../../scenario/faults/write-faults.ts';
 import { writeOrder, writeParameters } from '../../scenario/orders/write-orders.ts';
 import {
   writeAgentWorkload,
@@ -21,6 +22,7 @@ import { withGovernance } from '../../scenario/governance/write-governance.ts';
 import { writeDuration, writeShare } from '../../../formats/write-quantities.ts';
 import { writePeering } from '../../scenario/places/write-peerings.ts';
 import { inlineData } from '../../scenario/inline-data.ts';
+import { withDistinctNames } from './fault-names.ts';
 import { writeVariant } from './write-variant.ts';
 import type { RawScenario } from '../../scenario/raw-scenario.ts';
 import { EXTRA_HOST, withExtraPods, type ExtraPods } from '../../generators/pods/extra-pods.ts';
@@ -38,16 +40,9 @@ export function writeUnderSchedule(
   schedule: Storm,
 ): RawScenario {
   const written = writeMorePods(inlineData(plain, scenario), schedule.morePods);
-  const {
-    durationUs,
-    start,
-    calm,
-    expectations,
-    nodes,
-    peerings,
-    malice: adversaries = [],
-    orders = [],
-  } = underSchedule(scenario, schedule);
+  const applied = underSchedule(scenario, schedule);
+  const { durationUs, start, calm, expectations, nodes, peerings } = applied;
+  const { malice: adversaries = [], orders = [] } = applied;
   const { faults, startsWithinUs, computers, costs, room, duplicatePpm } = schedule;
   const { askHabits, chatHabits, floodPpm, streaming, podHabits, agentHabits, economies } = schedule;
   const raw: Record<string, unknown> = {
@@ -113,8 +108,8 @@ export function writeUnderSchedule(
     delete raw['economy'];
   }
   const { never, suspends } = expectations;
-  const core = calm?.settled?.core.length === nodes.length ? 'all' : calm?.clusters;
-  const short = shorten(raw, durationUs);
+  const core = writeCore(scenario.calm, { ...applied, faults });
+  const short = shorten(withIdleGroups(raw, durationUs), durationUs);
   return {
     ...short,
     seed: scenario.seed,
@@ -138,6 +133,33 @@ export function writeUnderSchedule(
   };
 }
 
+/** Returns the value of `calm.core` that selects the same nodes again. `asked` is the scenario's own recovery phase. */
+function writeCore(asked: ResolvedCalm | undefined, applied: ResolvedScenario): unknown {
+  if (asked?.isWhole === true) return asked.omitsLost === true ? 'survivors' : 'all';
+  const { calm, nodes } = applied;
+  const outside = nodes.filter(({ name }) => calm?.settled?.core.includes(name) !== true);
+  if (outside.length === 0) return 'all';
+  const lost = lostValidatorsOf(applied);
+  return outside.every(({ name }) => lost.includes(name)) ? 'survivors' : calm?.clusters;
+}
+
+/** Moves the start of late groups to the last microsecond, as `underSchedule` does, so that `shorten` keeps them. */
+function withIdleGroups(written: RawScenario, durationUs: number): RawScenario {
+  const moved: Record<string, unknown> = { ...written };
+  for (const section of ['users', 'agents', 'pods']) {
+    const groups = written[section];
+    if (!Array.isArray(groups)) continue;
+    moved[section] = groups.map((group: Entry) =>
+      startOf(group) < durationUs ? group : { ...group, from: writeDuration(durationUs - 1) },
+    );
+  }
+  return moved;
+}
+
+function startOf(group: Entry): number {
+  return usOf(group['from']) ?? 10_000_000;
+}
+
 function writeMorePods(written: RawScenario, { owners, host, hostGroup }: ExtraPods = {}): RawScenario {
   const more: Record<string, unknown> = { ...written };
   if (owners !== undefined) more['pods'] = [...(written['pods'] as Entry[]), writeOwners(owners)];
@@ -159,11 +181,12 @@ function copyGroup(written: RawScenario, groups: Entry, name: string): Entry {
 
 /** Returns the `faults`, `malice` and `orders` sections. Nodes are listed singly unless `affected` supplies their groups. */
 export function writeFaultSections(
-  { faults, malice: adversaries = [], orders = [], pods }: ResolvedScenario,
+  { faults, malice: adversaries = [], orders = [], pods, clusters }: ResolvedScenario,
   affected: FaultTargets = { nodes: [] },
 ): RawScenario {
+  const names = clusters.map(({ name }) => name);
   return {
-    faults: faults.flatMap((fault) => writeFault(fault, affected)),
+    faults: withDistinctNames(faults).flatMap((fault) => writeExactFault(fault, affected, names)),
     malice: adversaries.map((one) => writeAdversaries(one)),
     orders: orders.map((order) =>
       writeOrder(order, { ...affected, ...(pods === undefined ? {} : { pods }) }),
@@ -209,7 +232,7 @@ export function shorten(written: RawScenario, untilUs: number): RawScenario {
     if (!Array.isArray(entries)) continue;
     shorter[section] = entries.flatMap((entry: Entry) => {
       const endUs = Math.min(usOf(entry['until']) ?? usualEnd(entry, beforeUs), untilUs);
-      return (usOf(entry['from']) ?? 10_000_000) >= endUs ? [] : [{ ...entry, until: writeDuration(endUs) }];
+      return startOf(entry) >= endUs ? [] : [{ ...entry, until: writeDuration(endUs) }];
     });
   }
   const faultless = written['calm'] as Entry | undefined;

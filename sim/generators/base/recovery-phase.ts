@@ -52,7 +52,7 @@ export function planRecoveryPhase(scenario: ResolvedScenario, mayBeWhole = false
   const leftUs = Math.max(durationUs - drawnUs, mayBeWhole ? MIN_WITHIN_US : 0);
   const withinUs = calm.fromUs === null ? Math.min(calm.withinUs, leftUs) : calm.withinUs;
   const adversaries = new Set(scenario.malice?.map(({ node }) => node));
-  const lost = calm.isWhole === true ? [] : lostValidatorsOf(scenario);
+  const lost = calm.isWhole === true && calm.omitsLost !== true ? [] : lostValidatorsOf(scenario);
   const honest = scenario.nodes.filter(({ name }) => !adversaries.has(name) && !lost.includes(name));
   const isDrawnWhole = mayBeWhole && adversaries.size === 0 && drawKeyed(root, WHOLE, 0) < WHOLE_SHARE;
   const isWhole = calm.isWhole === true || isDrawnWhole;
@@ -79,7 +79,10 @@ export function planRecoveryPhase(scenario: ResolvedScenario, mayBeWhole = false
 }
 
 /** Returns the validators that crash permanently, in clusters whose operators can continue without them (R8.2-12). */
-function lostValidatorsOf({ clusters, faults }: ResolvedScenario): string[] {
+export function lostValidatorsOf({
+  clusters,
+  faults,
+}: Pick<ResolvedScenario, 'clusters' | 'faults'>): string[] {
   const crashed = faults.flatMap((fault) =>
     fault.kind === 'crash' && fault.untilUs === null ? fault.nodes : [],
   );

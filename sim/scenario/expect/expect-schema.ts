@@ -114,11 +114,19 @@ export const recoveryPhaseSchema = mapField(
       'Start of the recovery phase. Default: a random time near the middle of the run.',
     ).optional(),
     core: z
-      .union([z.literal('all'), listField('Clusters.', patternField('A cluster.', NAME, 'a cluster'), 1)], {
-        error: '"all", or a list of clusters',
-      })
+      .union(
+        [
+          z.literal('all'),
+          z.literal('survivors'),
+          listField('Clusters.', patternField('A cluster.', NAME, 'a cluster'), 1),
+        ],
+        {
+          error: '"all", "survivors", or a list of clusters',
+        },
+      )
       .meta({
-        description: 'The clusters of the core, or all for every honest node. Default: a random majority.',
+        description:
+          'The clusters of the core, all for every honest node, or survivors for every honest node except lost validators. Default: a random majority.',
       })
       .optional(),
     within: durationField('Time limit for the core to recover. Default 60s.', 1).optional(),

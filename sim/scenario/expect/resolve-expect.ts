@@ -122,7 +122,7 @@ export function resolveRecoveryPhase(
     const found = `calm from ${formatDuration(at)} for ${formatDuration(withinUs)}, and the scenario ends at ${formatDuration(durationUs)}`;
     problems.add(place, found, 'a start before the end of the scenario, and an end at most 2min after it');
   }
-  const named = core === 'all' ? undefined : core;
+  const named = typeof core === 'string' ? undefined : core;
   named?.forEach((name, i) => {
     if (!clusters.has(name)) problems.addUnknown(place.at('core', i), 'cluster', name, clusters.keys());
   });
@@ -131,6 +131,7 @@ export function resolveRecoveryPhase(
     withinUs,
     clusters: named ?? null,
     settled: null,
-    ...(core === 'all' ? { isWhole: true as const } : {}),
+    ...(typeof core === 'string' ? { isWhole: true as const } : {}),
+    ...(core === 'survivors' ? { omitsLost: true as const } : {}),
   };
 }

@@ -102,6 +102,8 @@ export interface ResolvedCalm {
   readonly clusters: readonly string[] | null;
   /** If set, the core consists of all honest nodes and `clusters` is ignored. */
   readonly isWhole?: true;
+  /** With `isWhole`, leaves lost validators out of the core, as every other kind of core does. */
+  readonly omitsLost?: true;
   /** Set once the core is chosen: its nodes, and the indices of the workloads that only probe it. */
   readonly settled: { readonly core: readonly string[]; readonly probes: readonly number[] } | null;
 }

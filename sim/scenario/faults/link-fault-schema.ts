@@ -4,6 +4,7 @@ import {
   bandwidthField,
   probabilityField,
   durationField,
+  flagField,
   listField,
   mapField,
   numberField,
@@ -49,6 +50,17 @@ const onLinks = {
     .optional(),
   halves: everywhere('Separates the first half of these clusters from the second.').optional(),
   ring: everywhere('Lets each of these clusters receive from a different majority of them.').optional(),
+  pairs: mapField('Selects exactly these links, as one fault. The sides keep their order and may overlap.', {
+    sides: listField(
+      'Pairs of a sending and a receiving side.',
+      mapField('A pair of sides.', {
+        from: sideField('The sending side.'),
+        to: sideField('The receiving side.'),
+      }),
+      1,
+    ),
+    bothWays: flagField('Also selects the opposite direction. Default false.').optional(),
+  }).optional(),
   bridge: placesField('Clusters that belong to no side and stay connected to all sides.').optional(),
   only: listField(
     'Limits the fault to these message types or operations, e.g. [REQUEST, ANNOUNCE/manifest].',
@@ -100,12 +112,7 @@ export const linkFaultFields = {
   bandwidth: mapField('Limits the shared bandwidth in each direction between two clusters.', {
     ...onLinks,
     limit: bandwidthField('The bandwidth limit.', 125, Number.MAX_SAFE_INTEGER, 'at least 1kb/s'),
-    queue: sizeField(
-      'Size of the queue. Envelopes that do not fit are dropped. Default 1MB.',
-      0,
-      1e9,
-      'at most 1GB',
-    ).optional(),
+    queue: sizeField('Size of the queue. Envelopes that do not fit are dropped. Default 1MB.', 0).optional(),
   }).optional(),
   cutLink: z
     .union([dataNameField('A site.'), sitePair('A link.'), listField('Links.', sitePair('A link.'), 1)], {

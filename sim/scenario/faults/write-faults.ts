@@ -25,6 +25,46 @@ export function writeFault(fault: ResolvedFault, targets: FaultTargets): Written
   return write(fault, targets).map((effect) => ({ ...writeTimes(fault), [fault.kind]: effect }));
 }
 
+/**
+ * Like `writeFault`, but the entry resolves to an identical fault, which therefore gets the same random samples. It uses
+ * `pairs` where a simpler selector would split the fault or reorder its sides.
+ * @param clusters the names of all clusters, in scenario order
+ */
+export function writeExactFault(
+  fault: ResolvedFault,
+  targets: FaultTargets,
+  clusters: readonly string[],
+): Written[] {
+  const entries = writeFault(fault, targets);
+  if (!('bothWays' in fault) || hasSimpleSelector(fault, clusters)) return entries;
+  const effect = Object.entries(entries[0][fault.kind] as Written).filter(
+    ([key]) => !SIDE_KEYS.includes(key),
+  );
+  const sides = [fault, ...(fault.more ?? [])].map(({ from, to }) => ({
+    from: writeNames(from),
+    to: writeNames(to),
+  }));
+  const pairs = { sides, ...(fault.bothWays ? { bothWays: true } : {}) };
+  return [{ ...entries[0], [fault.kind]: { pairs, ...Object.fromEntries(effect) } }];
+}
+
+/** The keys that `writeSides` produces. */
+const SIDE_KEYS = ['within', 'between', 'from', 'to'];
+
+/** Returns true if the selector that `writeSides` chooses resolves to the same sides. */
+function hasSimpleSelector(
+  { from, to, bothWays, more }: LinkFaultBase,
+  clusters: readonly string[],
+): boolean {
+  if (more !== undefined) return false;
+  if (from.some((name) => to.includes(name)))
+    return from.length + to.length === 2 && clusters.includes(from[0]) && !bothWays;
+  // A resolved side lists its clusters in scenario order, and then its nodes.
+  const rankOf = (name: string): number =>
+    clusters.includes(name) ? clusters.indexOf(name) : clusters.length;
+  return [from, to].every((side) => side.every((name, i) => i === 0 || rankOf(side[i - 1]) <= rankOf(name)));
+}
+
 export function writeAdversaries({
   node,
   as,
@@ -95,7 +135,7 @@ const links =
       ...(fault.only === undefined ? {} : { only: fault.only }),
     }));
 
-function writeSides({ from, to }: Sides, bothWays: boolean): Written {
+export function writeSides({ from, to }: Sides, bothWays: boolean): Written {
   if (from.length === 1 && to.length === 1 && from[0] === to[0]) return { within: from[0] };
   if (bothWays) return { between: [writeNames(from), writeNames(to)] };
   return { from: writeNames(from), to: writeNames(to) };

@@ -6,7 +6,7 @@ import { ORDER_KINDS, type WrittenOrder } from './order-schema.ts';
 import { readParameters } from '../base/parameters-schema.ts';
 import { resolveNodeNames } from '../places/resolve-node-names.ts';
 import { exportsOf, priceOf } from '../places/resolve-peerings.ts';
-import { sourcePathOfName, resolvePlaces, resolveSides } from '../places/resolve-places.ts';
+import { inWrittenOrder, sourcePathOfName, resolvePlaces, resolveSides } from '../places/resolve-places.ts';
 import { policyOf } from '../pods/resolve-pods.ts';
 import type { ResolvedNode } from '../resolved.ts';
 import type { OrderKind, ResolvedOrder } from './resolved-orders.ts';
@@ -106,7 +106,7 @@ const inClusters = (
   place: SourcePath,
   { clusters, problems }: OrderContext,
   kind: 'stopAgents' | 'revokeAgents' | 'askAgents' | 'listClusters' | 'createApiKey' | 'revokeApiKeys',
-): Effect[] => [{ kind, clusters: resolvePlaces(words, place, clusters, problems) }];
+): Effect[] => [{ kind, clusters: inWrittenOrder(resolvePlaces(words, place, clusters, problems), words) }];
 
 const ofPods = (
   words: readonly string[],

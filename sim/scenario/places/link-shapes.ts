@@ -39,7 +39,8 @@ export function majoritiesRing(names: readonly string[]): Shape | null {
   return together(pairs, false);
 }
 
-function together([first, ...more]: readonly Sides[], bothWays: boolean): Shape | null {
+/** Combines pairs of sides into one shape. Returns null if there are none. */
+export function together([first, ...more]: readonly Sides[], bothWays: boolean): Shape | null {
   if (first === undefined) return null;
   return { ...first, bothWays, ...(more.length === 0 ? {} : { more }) };
 }

@@ -1,15 +1,15 @@
 import type { FaultContext } from '../faults/fault-context.ts';
 import type { WrittenLinkFault } from '../faults/link-fault-schema.ts';
-import { isolateSides, splitInHalves, majoritiesRing, type Shape } from './link-shapes.ts';
+import { isolateSides, splitInHalves, majoritiesRing, together, type Shape } from './link-shapes.ts';
 import { resolveNodeNames } from './resolve-node-names.ts';
-import { OTHERS, sourcePathOfName, resolvePlaces } from './resolve-places.ts';
+import { OTHERS, inWrittenOrder, sourcePathOfName, resolvePlaces } from './resolve-places.ts';
 import type { SourcePath } from '../../../formats/source.ts';
 
 export interface Links extends Shape {
   readonly only?: readonly string[];
 }
 
-const WAYS = ['between', 'within', 'isolate', 'apart', 'halves', 'ring'] as const;
+const WAYS = ['between', 'within', 'isolate', 'apart', 'halves', 'ring', 'pairs'] as const;
 type Way = (typeof WAYS)[number] | 'from';
 
 interface Written {
@@ -28,15 +28,17 @@ export function resolveLinks(on: WrittenLinkFault, place: SourcePath, stage: Fau
     stage.problems.add(
       place,
       'this fault needs exactly one link selector',
-      '"between" two sides, "from" one "to" another, "within" clusters, or one of isolate, apart, halves, ring',
+      '"between" two sides, "from" one "to" another, "within" clusters, or one of isolate, apart, halves, ring, pairs',
     );
     return [];
   }
   const [way] = ways;
-  if (on.bridge !== undefined && (way === 'within' || way === 'ring'))
+  if (on.bridge !== undefined && (way === 'within' || way === 'ring' || way === 'pairs'))
     stage.problems.addOfKey(
       place.at('bridge'),
-      '"bridge" cannot be combined with "within" or "ring"',
+      way === 'pairs'
+        ? '"bridge" cannot be combined with "pairs"'
+        : '"bridge" cannot be combined with "within" or "ring"',
       'none',
     );
   const bridge =
@@ -66,7 +68,21 @@ function linksOf(way: Way, written: Written): Links[] {
       return some(splitInHalves(several(on.halves!, 2, place.at('halves'), stage, bridge)));
     case 'ring':
       return some(majoritiesRing(several(on.ring!, 3, place.at('ring'), stage, [])));
+    case 'pairs':
+      return exactPairs(written);
   }
+}
+
+/** Resolves the selector that can express any shape. The order of the names affects the fault's random samples. */
+function exactPairs(written: Written): Links[] {
+  const { sides, bothWays = false } = written.on.pairs!;
+  const resolve = (words: readonly string[], place: SourcePath): string[] =>
+    inWrittenOrder(resolveSide(words, place, written), words);
+  const pairs = sides.map(({ from, to }, i) => {
+    const place = written.place.at('pairs', 'sides', i);
+    return { from: resolve(from, place.at('from')), to: resolve(to, place.at('to')) };
+  });
+  return some(together(pairs, bothWays));
 }
 
 /** Resolves two sides. One may be `others`, which means all clusters that are not on the opposite side. */

@@ -65,3 +65,8 @@ export function resolveSides(
   if (isRest[1]) return [named[0], besides(named[0])];
   return [named[0], named[1]];
 }
+
+/** Sorts resolved names as `words` lists them. Names that a region or a group stands for come first. */
+export function inWrittenOrder(names: readonly string[], words: readonly string[]): string[] {
+  return names.toSorted((left, right) => words.indexOf(left) - words.indexOf(right));
+}

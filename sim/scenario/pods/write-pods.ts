@@ -1,9 +1,8 @@
 import type { PodTransfers, PodWorkload, ResolvedConsent, ResolvedPods } from './resolved-pods.ts';
 import type { ResolvedWorkload, ResolvedNode } from '../resolved.ts';
 import type { AgentWorkload } from '../agents/resolved-agents.ts';
-import { writeDuration, writeShare, writeSize } from '../../../formats/write-quantities.ts';
+import { writeDuration, writeRate, writeShare, writeSize } from '../../../formats/write-quantities.ts';
 import { TRUST_LEVELS } from '../base/domain-fields.ts';
-import { HOUR_US } from '../../../core/kernel/time.ts';
 import type { DataLocationPolicy } from '../../../core/schema/location-policy.ts';
 
 /** Converts pod usage settings back to fields of a `pods` entry. This is the inverse of `resolve-pods.ts`. */
@@ -54,7 +53,7 @@ export function writeRequestWorkload({
   meanGapUs,
   deadlineUs,
 }: Pick<ResolvedWorkload, 'meanGapUs' | 'deadlineUs'>): object {
-  return { rate: `${HOUR_US / meanGapUs}/h`, deadline: writeDuration(deadlineUs) };
+  return { rate: writeRate(meanGapUs), deadline: writeDuration(deadlineUs) };
 }
 
 export function writeAgentWorkload({
@@ -66,7 +65,7 @@ export function writeAgentWorkload({
   encryptResults,
 }: AgentWorkload): object {
   return {
-    ...(meanGapUs === undefined ? {} : { rate: `${HOUR_US / meanGapUs}/h` }),
+    ...(meanGapUs === undefined ? {} : { rate: writeRate(meanGapUs) }),
     ...(stoppedPpm === undefined ? {} : { stopped: writeShare(stoppedPpm) }),
     ...(revokedPpm === undefined ? {} : { revoked: writeShare(revokedPpm) }),
     ...(budgetTokens === undefined ? {} : { tokens: budgetTokens }),
@@ -85,7 +84,7 @@ export function writeOwners(owners: ResolvedPods): object {
     each: owners.each,
     size: writeSize(owners.sizeBytes),
     ...(chunkBytes === undefined ? {} : writePodTransfers({ chunkBytes, abandonedPpm })),
-    rate: `${HOUR_US / owners.meanGapUs}/h`,
+    rate: writeRate(owners.meanGapUs),
     from: writeDuration(owners.fromUs),
     until: writeDuration(owners.untilUs),
     home: owners.homeRegion,

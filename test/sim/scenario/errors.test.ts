@@ -148,7 +148,7 @@ const CASES: Case[] = [
     '{ between: [france, us-east] }',
     '{ from: france }',
     '35:10: this fault needs exactly one link selector',
-    '"between" two sides, "from" one "to" another, "within" clusters, or one of isolate, apart, halves, ring',
+    '"between" two sides, "from" one "to" another, "within" clusters, or one of isolate, apart, halves, ring, pairs',
   ],
   [
     'a fault on an unknown node',

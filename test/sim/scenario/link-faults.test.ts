@@ -207,7 +207,7 @@ const MISTAKES: readonly Mistake[] = [
     'two link selectors',
     'at: 1s\n    cut: { isolate: france, halves: all }',
     '34:10: this fault needs exactly one link selector',
-    '"between" two sides, "from" one "to" another, "within" clusters, or one of isolate, apart, halves, ring',
+    '"between" two sides, "from" one "to" another, "within" clusters, or one of isolate, apart, halves, ring, pairs',
   ],
   [
     'an unknown node on one side',

@@ -1,7 +1,6 @@
 import { expect } from 'chai';
 import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { planRecoveryPhase } from '../../../../sim/generators/base/recovery-phase.ts';
 import { drawFederation } from '../../../../sim/generators/federations/federation.ts';
 import { loadFederation } from '../../../../sim/fuzz/federations.ts';
 import { findFailure } from '../../../../sim/fuzz/first-failure.ts';
@@ -9,102 +8,13 @@ import { shrinkScenario } from '../../../../sim/fuzz/shrinking/shrink-scenario.t
 import { writeUnderSchedule } from '../../../../sim/fuzz/shrinking/write-schedule.ts';
 import { drawFaultSchedule, underSchedule } from '../../../../sim/generators/fault-schedule.ts';
 import { formatScenarioYaml, rebaseIncludes } from '../../../../sim/scenario/format-yaml.ts';
-import { canonicalJson } from '../../../../sim/scenario/hash.ts';
 import { loadScenario, loadScenarioText, resolveWritten } from '../../../../sim/run/load.ts';
 import { simulate } from '../../../../sim/run/simulate.ts';
-import type { ResolvedScenario } from '../../../../sim/scenario/resolved.ts';
 import { readRawScenario, type RawScenario } from '../../../../sim/scenario/raw-scenario.ts';
 import { parseSource } from '../../../../formats/source.ts';
 import { FILE, SMALL } from '../../support/scenario-text.ts';
 import { itWithCases } from '../../../support/property.ts';
-
-/** Normalises the parts of a scenario that affect a run. Workloads are clipped to its duration. */
-function essence(scenario: ResolvedScenario): object {
-  const {
-    durationUs,
-    start,
-    parameters,
-    nodes,
-    faults,
-    malice: adversaries = [],
-    orders = [],
-    expectations,
-  } = scenario;
-  const { startsWithinUs, computers, peerings } = scenario;
-  const people = [...scenario.workloads, ...(scenario.agents ?? []), ...(scenario.pods ?? [])];
-  // A fault with several pairs of sides is written as one fault per pair.
-  const injected = faults.flatMap((fault): object[] => {
-    if (!('from' in fault)) return [fault];
-    const { more = [], ...first } = fault;
-    return [first, ...more.map((sides) => ({ ...first, ...sides }))];
-  });
-  return {
-    durationUs,
-    start,
-    parameters,
-    nodes,
-    malice: adversaries,
-    suspends: expectations.suspends,
-    startsWithinUs,
-    computers,
-    vouches: scenario.vouches,
-    audits: scenario.audits,
-    clusters: scenario.clusters.map(({ operators, auditors, detector }) => ({
-      operators,
-      auditors,
-      detector,
-    })),
-    models: scenario.models,
-    asks: scenario.workloads.map(({ asks }) => asks),
-    trade: peerings.flatMap(({ fromUs, price, pays }) => (fromUs < durationUs ? [{ price, pays }] : [])),
-    harm: injected.map((fault) => inOrder(fault)).sort(),
-    orders: orders.map((order) => inOrder(order)),
-    people: people.map(({ untilUs }) => Math.min(untilUs, durationUs)),
-    agents: (scenario.agents ?? []).map(({ untilUs: _, ...group }) => group),
-    pods: (scenario.pods ?? []).map(({ untilUs: _, ...group }) => ({
-      secondDevicePpm: 0,
-      againPpm: 0,
-      meanwhilePpm: 0,
-      ...group,
-    })),
-    governance: [
-      ...scenario.clusters.map(({ governance }) => governance),
-      ...(scenario.assemblies ?? []),
-    ].map((governance) => ({
-      ...governance,
-      proposals: governance?.proposals.filter(({ atUs }) => atUs < durationUs),
-    })),
-    economies: scenario.clusters.map(({ economy }) => ({
-      ...economy,
-      tariffs: economy?.tariffs.filter(({ fromUs }) => fromUs < durationUs),
-      spending: economy?.spending.filter(({ atUs }) => atUs < durationUs),
-    })),
-    settled: { ...scenario.calm!.settled, core: scenario.calm!.settled!.core.toSorted() },
-  };
-}
-
-/** Serialises a value with its name lists sorted, because their order has no effect. */
-function inOrder(value: object): string {
-  return canonicalJson(
-    Object.fromEntries(
-      Object.entries(value).map(([name, field]: [string, unknown]) =>
-        ['from', 'to', 'clusters', 'nodes', 'pods'].includes(name)
-          ? [name, (field as string[]).toSorted()]
-          : [name, field],
-      ),
-    ),
-  );
-}
-
-function expectEquivalent(written: RawScenario, scenario: ResolvedScenario, file: string): void {
-  const { seed } = scenario;
-  const schedule = drawFaultSchedule(scenario, seed);
-  const base = resolveWritten(writeUnderSchedule(written, scenario, schedule), file);
-  expect(base, `seed ${seed} can be read`).not.to.equal(null);
-  expect(essence(planRecoveryPhase(base!)), `seed ${seed}`).to.deep.equal(
-    essence(underSchedule(scenario, schedule)),
-  );
-}
+import { expectEquivalent } from './round-trip.ts';
 
 describe('a scenario with a random fault schedule', () => {
   for (const name of [
@@ -123,6 +33,10 @@ describe('a scenario with a random fault schedule', () => {
     'captured-vouchers',
     'model-rollout',
     'gpu-batching',
+    'gpu-shortage',
+    'emergency-ends',
+    'replaying-bridge',
+    'streaming',
   ])
     itWithCases(`is equivalent after being written and reloaded: ${name}`, 25, (cases) => {
       const file = `scenarios/${name}.yaml`;
