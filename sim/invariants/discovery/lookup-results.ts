@@ -7,7 +7,7 @@ import type { Machine } from '../../world/machine.ts';
 import type { World } from '../../world/world.ts';
 import { hadAdversary } from '../fault-model/history.ts';
 import { ALWAYS } from '../fault-model/limits.ts';
-import { hasFixedTrust, surelyHasTrust, trustOf } from '../trust/attested-trust.ts';
+import { hasFixedTrust, hasOnlyAttestedTrust, surelyHasTrust, trustOf } from '../trust/attested-trust.ts';
 import { acceptsFrom, ownPeerOf, versionListed } from '../support/node-conditions.ts';
 import { InternalCheck, isCovered, type Handled, type Sent } from '../support/invariant.ts';
 import { COMMUNITY } from '../support/constants.ts';
@@ -186,7 +186,7 @@ export class LookupResultsCheck extends InternalCheck {
     if (!candidates.some(({ isOffered }) => isOffered)) this.checkSilentNodes(world, machine, asked);
     const least = asked.minTrust > 1 ? COMMUNITY : 1;
     for (const bridge of bridges)
-      if (hasFixedTrust(world, bridge) && trustOf(world, bridge) < least)
+      if (hasOnlyAttestedTrust(world, bridge) && trustOf(world, bridge) < least)
         this.violate(
           world,
           `${machine.spec.name} returns ${world.machines[bridge].spec.name} as a bridge although its trust level is too low`,
@@ -277,9 +277,9 @@ function errorOf(
   if (candidate.region !== spec.region) return 'with the wrong region';
   if (candidate.gpuMemoryBytes !== (spec.compute?.gpuMemoryBytes ?? 0)) return 'with the wrong memory size';
   const trust = trustOf(world, candidate.peer);
-  if (hasFixedTrust(world, candidate.peer) && (isKnown ? candidate.trust !== trust : candidate.trust > trust))
-    return `with the wrong trust level ${candidate.trust}`;
-  return null;
+  const isTooHigh = candidate.trust > trust && hasOnlyAttestedTrust(world, candidate.peer);
+  const isTooLow = candidate.trust < trust && isKnown && hasFixedTrust(world, candidate.peer);
+  return isTooHigh || isTooLow ? `with the wrong trust level ${candidate.trust}` : null;
 }
 
 function couldServe(

@@ -2,7 +2,9 @@
  * With boards, operators attest. Removing them voids the attestations of the nodes that no other operator has attested.
  * A node accepts a new operator's attestations only once it knows of the vote.
  * Attestations also expire if a fault delays their renewal, and a node that joined later loses them with its disk.
+ * A node with a wrong clock can regard valid attestations as expired, or as not valid yet.
  */
+import type { Attestation } from '../../../core/schema/manifest.ts';
 import type { Machine } from '../../world/machine.ts';
 import { WALL_EPOCH_US } from '../../base/clocks.ts';
 import type { World } from '../../world/world.ts';
@@ -19,6 +21,11 @@ const lapsedUs = new WeakMap<Machine, number>();
 /** The expiry dates of the attestations that each node has held, until they pass. */
 const expiries = new WeakMap<Machine, Set<number>>();
 
+/** The attestations that each node has held, by validity period, until they expire. Other nodes may still use a replaced one. */
+const held = new WeakMap<Machine, Map<string, Attestation>>();
+/** When a wrong clock was last outside the validity period of one of each node's valid attestations. */
+const misdatedUs = new WeakMap<Machine, number>();
+
 /** The fault model calls this on every tick. */
 export function sampleAttestations(world: World): void {
   if (world.boards === null) return;
@@ -26,7 +33,42 @@ export function sampleAttestations(world: World): void {
     if (lacksKnownAttestor(world, machine)) dependedUs.set(machine, world.nowUs);
     const isOutdated = takeExpired(world, machine) && isSoonAfterFault(world);
     if (isOutdated || isLapsing(world, machine)) lapsedUs.set(machine, world.nowUs);
+    rememberHeld(world, machine);
+    if (isMisdated(world, machine)) misdatedUs.set(machine, world.nowUs);
   }
+}
+
+function rememberHeld({ boards, nowUs }: World, machine: Machine): void {
+  const known = held.get(machine) ?? new Map<string, Attestation>();
+  held.set(machine, known);
+  for (const one of boards!.replicas[machine.index].attestations)
+    known.set(`${one.fromWallUs} ${one.untilWallUs}`, one);
+  for (const [key, { untilWallUs }] of known) if (untilWallUs <= WALL_EPOCH_US + nowUs) known.delete(key);
+}
+
+/** Returns true if one of the node's attestations is valid by the true time, but not by some clock in its cluster. */
+function isMisdated({ boards, machines, stepper, nowUs }: World, machine: Machine): boolean {
+  const trueWallUs = WALL_EPOCH_US + nowUs;
+  return machines.some((reader) => {
+    if (reader.wallOffsetUs === 0 || reader.cluster !== machine.cluster || !reader.isUp) return false;
+    const { wallUs } = stepper.clockOf(reader);
+    return [...boards!.replicas[machine.index].attestations, ...(held.get(machine)?.values() ?? [])].some(
+      (one) => isValidAt(one, trueWallUs) && !isValidAt(one, wallUs),
+    );
+  });
+}
+
+function isValidAt({ fromWallUs, untilWallUs }: Attestation, wallUs: number): boolean {
+  return fromWallUs <= wallUs && wallUs < untilWallUs;
+}
+
+/**
+ * Returns true if a wrong clock may give a node less trust than its attestations grant, or other nodes may have cached
+ * such a level. It never explains a higher level. `isSettled` does not ask, because it already requires correct clocks.
+ */
+export function mayBeUnderrated(world: World, machine: Machine): boolean {
+  if (world.boards === null) return false;
+  return world.nowUs < (misdatedUs.get(machine) ?? -Infinity) + REPAIR_US || isMisdated(world, machine);
 }
 
 /** Returns true if an earlier attestation expires by the next tick. Other nodes may not have its renewal yet. */

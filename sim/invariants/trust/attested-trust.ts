@@ -1,7 +1,7 @@
 import type { Vouch } from '../../../core/schema/standing-documents.ts';
 import type { Machine } from '../../world/machine.ts';
 import type { World } from '../../world/world.ts';
-import { mayLackAttestations } from '../fault-model/attestations.ts';
+import { mayBeUnderrated, mayLackAttestations } from '../fault-model/attestations.ts';
 import { VERIFIED, COMMUNITY } from '../support/constants.ts';
 import { ownPeerOf } from '../support/node-conditions.ts';
 import { hadOrder } from '../fault-model/orders.ts';
@@ -9,8 +9,16 @@ import { hadOrder } from '../fault-model/orders.ts';
 /** For each world: the nodes involved in vouches or audits. Null if any node may be. */
 const spokenFor = new WeakMap<World, ReadonlySet<string> | null>();
 
-/** Returns true if a node's trust level is just its attested one: it has no part in a vouch, an audit, a demotion or a removal. */
+/** Returns true if a node's cluster must give it exactly its attested trust level. */
 export function hasFixedTrust(world: World, peer: number): boolean {
+  return hasOnlyAttestedTrust(world, peer) && !mayBeUnderrated(world, world.machines[peer]);
+}
+
+/**
+ * Returns true if a node has no part in a vouch, an audit, a demotion or a removal. Its attested level is then an upper
+ * bound, even for a node with a wrong clock.
+ */
+export function hasOnlyAttestedTrust(world: World, peer: number): boolean {
   let spoken = spokenFor.get(world);
   if (spoken === undefined) {
     const { vouches = [], audits = [], malice: adversaries = [] } = world.scenario;
