@@ -1,3 +1,4 @@
+import type { Batch } from '../../core/board/shapes.ts';
 import { clusterArchiveOf } from '../../core/governance/state.ts';
 import { certificateOf } from '../../core/membership/affiliation.ts';
 import { isRemoved, presentSinceWallUs } from '../../core/trust/genesis.ts';
@@ -22,7 +23,7 @@ export function unmetByBoards(world: World, machines: readonly Machine[]): strin
     const others = members.filter(({ machine }) => machine.cluster === cluster);
     if (members.includes(replica))
       return [
-        ...missingItems(replica, others),
+        ...missingItems(world, replica, others),
         ...wrongDrafts(world, replica, others),
         ...missingPeerings(world, replica.machine, bridged),
       ];
@@ -52,7 +53,8 @@ function staysRemoved({ machines, settlements, nowUs }: World, subject: Machine)
 }
 
 /** Batches of earlier operators are exempt: a node that has missed one gets its contents with the next renewal. */
-function missingItems({ board, machine: { node, spec } }: Replica, others: readonly Replica[]): string[] {
+function missingItems(world: World, { board, machine }: Replica, others: readonly Replica[]): string[] {
+  const { node, spec } = machine;
   const lines = new Set<string>();
   const sinceWallUs = presentSinceWallUs(node.config.genesis);
   for (const other of others)
@@ -64,15 +66,31 @@ function missingItems({ board, machine: { node, spec } }: Replica, others: reado
         lines.add(`${spec.name} lacks signatures of the batch dated ${terms.fromWallUs} µs`);
   // Concurrent renewals can have the same date, and any of them will do.
   const { fromWallUs = -1, untilWallUs = 0 } = certificateOf(node) ?? {};
-  for (const { terms, isComplete } of board.batches.values())
+  for (const { terms, endorsements, isComplete } of board.batches.values())
     if (
       isComplete &&
       terms.fromWallUs > fromWallUs &&
       terms.untilWallUs > untilWallUs &&
-      terms.admissions.some(({ subject }) => subject === node.self)
+      terms.admissions.some(({ subject }) => subject === node.self) &&
+      !isVoid(world, machine, { terms, endorsements })
     )
       lines.add(`${spec.name} has not replaced its admission that ends at ${untilWallUs} µs`);
   return [...lines];
+}
+
+/**
+ * Returns true if a batch lacks the signatures that the node's log requires at its date. Operators can complete such a
+ * batch at a node that has not yet learned of a higher threshold or of an operator's removal.
+ */
+function isVoid(
+  { writtenDecisions }: World,
+  machine: Machine,
+  { terms, endorsements }: Pick<Batch, 'terms' | 'endorsements'>,
+): boolean {
+  const term = writtenDecisions.termAt(machine, terms.fromWallUs);
+  if (term === null) return false;
+  const signers = endorsements.map(({ operator }) => machine.node.pure.idOf(operator));
+  return term.operators.filter((id) => signers.includes(id)).length < term.threshold;
 }
 
 /** A member needs every signature that another member has for a draft, and none that an operator did not give. */
