@@ -36,7 +36,9 @@ export class LedgerReplicationCheck extends InternalCheck {
     'a node keeps replicating each usage record and border crossing until another node has it on disk, especially when its own disk rejects the write';
   readonly watches = { sent: [RECEIPT, USES_ACK], notes: [NOTE_DEAD], ticks: true } as const;
   private uses: Written[] = [];
-  private readonly batches = new Map<string, Written & { length: number; isThere: boolean }>();
+  private readonly batches = new Map<string, Written & { length: number; isDone: boolean }>();
+  /** The bridges that had no partner in their cluster record at the previous tick. */
+  private readonly unpaired = new Set<Machine>();
   /** When one node last declared another dead. Nothing is replicated to a dead node. */
   private readonly declaredDeadUs = new Map<string, number>();
 
@@ -77,7 +79,11 @@ export class LedgerReplicationCheck extends InternalCheck {
       const settlement = machine.node.features.settlement;
       if (settlement === null) continue;
       const to = partnerOf(world, machine, 'bridge');
-      if (to !== null) this.checkBatches(world, machine, to, settlement);
+      const isPaired = to !== null && isListedAt(world, machine, to);
+      if (to !== null)
+        this.checkBatches(world, machine, to, settlement, isPaired && !this.unpaired.has(machine));
+      if (isPaired) this.unpaired.delete(machine);
+      else this.unpaired.add(machine);
     }
   }
 
@@ -124,7 +130,17 @@ export class LedgerReplicationCheck extends InternalCheck {
     }
   }
 
-  private checkBatches(world: World, by: Machine, to: Machine, { accounts }: Settlement): void {
+  /**
+   * A bridge sends its crossings only to the bridges in its cluster record, which omits a removed one. After a
+   * readmission, that bridge fetches the earlier crossings by anti-entropy, and the next crossing must be sent again.
+   */
+  private checkBatches(
+    world: World,
+    by: Machine,
+    to: Machine,
+    { accounts }: Settlement,
+    wasPaired: boolean,
+  ): void {
     const theirs = to.node.features.settlement?.accounts;
     for (const [account, held] of accounts) {
       const { growing, batches, uncopied } = held;
@@ -133,14 +149,14 @@ export class LedgerReplicationCheck extends InternalCheck {
       const key = `${by.index} ${account} ${growing}`;
       let known = this.batches.get(key);
       if (known?.startCount !== by.startCount) {
-        known = { by, startCount: by.startCount, to, id: growing, atUs: world.nowUs, length, isThere: false };
+        known = { by, startCount: by.startCount, to, id: growing, atUs: world.nowUs, length, isDone: false };
         this.batches.set(key, known);
       }
       const has = theirs?.get(account)?.batches.get(growing)?.length ?? 0;
       // The other bridge may have dropped entries that are settled.
-      known.isThere = has >= length || (known.isThere && known.length === length);
+      known.isDone = !wasPaired || has >= length || (known.isDone && known.length === length);
       known.length = length;
-      if (known.isThere || !isHonest(to) || !this.isOpen(world, known)) continue;
+      if (known.isDone || !isHonest(to) || !this.isOpen(world, known)) continue;
       this.checked++;
       if (!uncopied.some((one) => one.name === growing && worldPeerOf(world, by, one.to) === to.peer))
         this.violate(
@@ -149,6 +165,13 @@ export class LedgerReplicationCheck extends InternalCheck {
         );
     }
   }
+}
+
+/** Returns true if the operators' record of the cluster, as `by` holds it, names `to` as a bridge. */
+function isListedAt(world: World, by: Machine, to: Machine): boolean {
+  const { bridge } = by.node;
+  const listed = bridge?.directory.entries.get(bridge.agreements.own)?.record.bridges ?? [];
+  return listed.some(({ peer }) => worldPeerOf(world, by, peer) === to.peer);
 }
 
 function isDeadTo(world: World, by: Machine, to: Machine): boolean {
