@@ -329,7 +329,7 @@ export function isWithinReach(world: World, cluster: number, id: string): boolea
   const { name } = scenario.clusters[cluster];
   const { model, entry } = world.library!.find(id)!;
   const mayHand = (one: Machine): boolean =>
-    isLive(one) && maySeed(world, one) && isCovered(one.spec.region, entry.regions);
+    isLive(one) && isMember(world, one) && maySeed(world, one) && isCovered(one.spec.region, entry.regions);
   const hasIt = ({ node }: Machine): boolean =>
     node.models?.held
       .get(id)

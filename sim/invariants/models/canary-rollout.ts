@@ -37,7 +37,7 @@ import {
   UPDATE,
 } from './expected-versions.ts';
 import { PerBoot, ConditionTimers } from '../support/per-boot.ts';
-import { hasRoomFor } from './disk-space.ts';
+import { bytesOf, hasRoomFor } from './disk-space.ts';
 import { Trials } from './canary-trials.ts';
 import { countedSinceUs, timerUs } from '../fault-model/clock-jumps.ts';
 
@@ -68,6 +68,8 @@ class RolloutActivity {
   readonly currents = new Map<string, Omit<CurrentRecord, 'name'>>();
   /** Trial verdicts that the node must publish, by version. */
   readonly verdicts = new Map<string, boolean>();
+  /** Versions whose latest load failed. */
+  readonly failedLoads = new Set<string>();
   readonly trials = new Trials();
   readonly timers = new ConditionTimers();
 }
@@ -92,7 +94,7 @@ export class CanaryRolloutCheck extends InternalCheck {
   ): void {
     const machine = world.machines[to];
     if (modelsOf(machine) === null) return;
-    const { trials, ordered, polls } = this.activity.of(machine);
+    const { trials, ordered, polls, failedLoads } = this.activity.of(machine);
     if (kind === MODEL) {
       const { order, model } = body;
       if (order === UPDATE) ordered.add(model);
@@ -104,7 +106,11 @@ export class CanaryRolloutCheck extends InternalCheck {
       // Only replies from the node's own devices (negative peer numbers) in the current boot count.
 
       if (kind === INFERRED) trials.countJob(machine, n, body);
-      else if (body.error !== '' && !body.isUnread) trials.unloadable.add(body.id);
+      else if (body.error === '') failedLoads.delete(body.id);
+      else if (!body.isUnread) {
+        failedLoads.add(body.id);
+        trials.unloadable.add(body.id);
+      }
     }
   }
 
@@ -280,7 +286,7 @@ function findWrongAdoption(
 function findWrongDrop(
   world: World,
   machine: Machine,
-  { promised, verdicts }: RolloutActivity,
+  { promised, verdicts, failedLoads }: RolloutActivity,
   before: Omit<CurrentRecord, 'name'>,
   { name, id, isTrial, isWanted }: CurrentRecord,
 ): string | null {
@@ -295,7 +301,9 @@ function findWrongDrop(
       ? `ends the trial of ${label} without a verdict`
       : null;
   const isBad = verdicts.get(before.id) === false || isGoodAt(machine, before.id) === false;
-  if (!isBad && !isWithdrawnAt(world, machine, before.id))
+  const givesWay =
+    failedLoads.has(before.id) && id === before.previous && isInTheWay(world, machine, name, before.id);
+  if (!isBad && !givesWay && !isWithdrawnAt(world, machine, before.id))
     return machine.disk.hasRotten ? null : `drops ${label}, which is neither bad nor withdrawn`;
   if (id !== '')
     return mayRun(world, machine, id)
@@ -303,6 +311,15 @@ function findWrongDrop(
       : `rolls back to ${labelOfVersion(world, id)}, which it must not run`;
   const hasWayBack = isCompleteAt(machine, before.previous) && mayRun(world, machine, before.previous);
   return hasWayBack ? `drops ${label} without rolling back to the previous version` : null;
+}
+
+/** Returns true if another version is due, and the disk cannot store it beside `id` and the node's other versions. */
+function isInTheWay(world: World, machine: Machine, name: string, id: string): boolean {
+  const { models, config } = machine.node;
+  const due = findDue(world, machine, name, id);
+  return (
+    due !== id && bytesOf(models!, [...new Set([...models!.held.keys(), id, due])]) > config.modelDiskBytes
+  );
 }
 
 /** Describes what a node is needlessly delaying, or returns ''. */

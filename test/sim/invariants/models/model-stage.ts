@@ -13,6 +13,7 @@ export function createModelWorld(): World {
     versions: [
       { sizeBytes: 5_000, slowPpm: 1_000_000, failsPpm: 0 },
       { sizeBytes: 5_000, slowPpm: 1_000_000, failsPpm: 0 },
+      { sizeBytes: 5_000, slowPpm: 1_000_000, failsPpm: 0 },
     ],
   };
   const rates = { requiredMemoryBytes: 14e9, readTokensPerSecond: 8_000, writeTokensPerSecond: 60 };

@@ -133,6 +133,31 @@ describe('versions-tried', () => {
     expect(store({ verdict: { ...verdict, isGood: true } })).to.match(/as good that was found bad$/);
   });
 
+  it('allows a return from a version that fails to load only if the next release needs its disk space', () => {
+    const { world, machine, models, one, two, hear, wait, change } = setTrial();
+    const { registry, currents } = models;
+    const load = (error: string): void =>
+      hear(kinds.MODEL_LOADED, { id: two, error, isUnread: false }, ACCELERATOR);
+    const { id: three, entry } = world.library!.versionOf('m', 3);
+    registry.entries.set(three, entry);
+    const goBack = (due: string, modelDiskBytes: number): string => {
+      Object.defineProperty(machine.node.config, 'modelDiskBytes', {
+        value: modelDiskBytes,
+        configurable: true,
+      });
+      registry.channels.set('m', { ...registry.channels.get('m')!, id: due, previous: two });
+      currents.set('m', { ...currents.get('m')!, id: two, previous: one });
+      return wait(1) + change({ id: one });
+    };
+    const violation = 'drops version 2 of m, which is neither bad nor withdrawn';
+    load('out of memory');
+    expect(goBack(three, 10_000)).to.equal('');
+    expect(goBack(three, 15_000), 'the disk has room for three versions').to.equal(violation);
+    expect(goBack(two, 10_000), 'no other version is due').to.equal(violation);
+    load('');
+    expect(goBack(three, 10_000), 'the version has loaded').to.equal(violation);
+  });
+
   it('detects a node that misreports whether it is willing to be the canary', () => {
     const { models, two, say } = setTrial();
     const answer = (isWilling: boolean): string => say(kinds.CANARY, { model: 'm', id: two, isWilling });
