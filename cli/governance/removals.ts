@@ -110,6 +110,6 @@ async function warnOfLastBridge(
   );
   if (bridges.length > 0 && bridges.every(({ id }) => removed.includes(id)))
     warn(
-      `removing ${bridges.map(({ name }) => name).join(', ')} leaves no bridge. The cluster would be cut off from its partners, possibly even after the removal ends. If you can, admit another bridge first.`,
+      `removing ${bridges.map(({ name }) => name).join(', ')} leaves no bridge. The cluster would be cut off from its partners, possibly even after the removal ends. Only a bridge can report a removal, so partners keep accepting a removed bridge until you admit another. If you can, admit one first.`,
     );
 }

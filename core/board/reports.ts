@@ -60,13 +60,15 @@ export function mergeReport(receiver: Receiver, report: Report): Partner {
   if (held !== undefined && isRewritten(archive, held.report, receiver))
     refuse(because('signers-out-of-office'));
   const sinceWallUs = presentSinceWallUs(authority);
+  const recordHash = clusterRecordHash(ids, record);
+  const isKnown = held !== undefined && recordHash === clusterRecordHash(ids, held.report.record);
+  // The removal of the stored report's bridge wins over any date, because that bridge could keep postdating its reports.
+  const isStoredVoid = isKnown && isRemoved(authority, held.report.bridge);
   // A later operator term wins over any version number, because former operators could have inflated the version.
-  if (isOld && sinceWallUs <= held.sinceWallUs) return held;
+  if (isOld && !isStoredVoid && sinceWallUs <= held.sinceWallUs) return held;
   if (sinceWallUs < (held?.sinceWallUs ?? 0)) refuse(because('report-outdated'));
   const isSigned = (hash: string, signatures: readonly OperatorSignature[]): boolean =>
     countSigners(ids, authority, hash, signatures) >= authority.threshold;
-  const recordHash = clusterRecordHash(ids, record);
-  const isKnown = held !== undefined && recordHash === clusterRecordHash(ids, held.report.record);
   if (!isKnown && !isSigned(recordHash, record.signatures)) refuse(because('report-record-unsigned'));
   const removed = record.bridges.map(({ peer }) => peer).filter((peer) => isRemoved(authority, peer));
   // A removed bridge could omit the decision that removed it.

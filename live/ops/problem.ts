@@ -37,6 +37,7 @@ export interface Note extends Pick<Finding, 'message' | 'remedy'> {
     | 'clock-unconfirmed'
     | 'certificate-name'
     | 'record-unsigned'
+    | 'bridge-removed'
     | 'upstream-name';
 }
 

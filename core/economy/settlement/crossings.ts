@@ -12,6 +12,7 @@ import {
   accountBetween,
   batchShape,
   batchVersionShape,
+  isRemovedBridge,
   keyOf,
   expiredBeforeUs,
   MAX_BATCH,
@@ -178,7 +179,9 @@ export function storeRecord(
 export function sendEntries(step: SettlementStep, held: AccountState): void {
   const { account, batches } = held;
   held.uncopied = held.uncopied.filter(({ name }) => batches.has(name));
-  const due = held.uncopied.filter(({ againUs }) => step.now.monoUs >= againUs).slice(0, MAX_SENT);
+  const due = held.uncopied
+    .filter(({ to, againUs }) => step.now.monoUs >= againUs && !isRemovedBridge(step, to))
+    .slice(0, MAX_SENT);
   for (const one of due) {
     one.againUs = step.now.monoUs + RETRY_US;
     step.send(ENTRIES, one.to, { account, name: one.name, batch: batches.get(one.name)! });
@@ -217,6 +220,7 @@ export function onEntries(
 }
 
 export function syncEntriesWith(step: SettlementStep, { account, batches }: AccountState, to: Peer): void {
+  if (isRemovedBridge(step, to)) return;
   const kept = [...batches].map(([name, { length }]) => ({ name, count: length }));
   step.send(ENTRIES_SYNC, to, {
     account,

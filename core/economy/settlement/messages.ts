@@ -17,6 +17,7 @@ import {
   type Statement,
 } from '../ledger/settlement-documents.ts';
 import {
+  isRemovedBridge,
   rankBridges,
   signerOf,
   unsettledOf,
@@ -98,6 +99,7 @@ export function sendStatus(
   offer: Statement | null = null,
 ): void {
   const { account, arrears } = held;
+  if (isRemovedBridge(step, to)) return;
   // Do not announce a signed statement before it is on disk, or a crash could make this bridge forget it.
   if (held.writing > 0 && offer === null) return;
   reach(step, account, to);

@@ -15,6 +15,7 @@ import {
   upTo,
   type Of,
 } from '../../kernel/shape.ts';
+import { isRemoved } from '../../trust/genesis.ts';
 import type { Step } from '../../feature/feature.ts';
 import { documentId } from '../ledger/documents.ts';
 import {
@@ -211,6 +212,11 @@ export function rankBridges({ node }: SettlementStep, { left, right }: Account, 
     .map(({ bridge }) => bridge);
 }
 const placeShape = record({ left: documentId, right: documentId, bridge: peer });
+
+/** Returns true for a bridge that this cluster has removed. The record lists it until operators sign a new one. */
+export function isRemovedBridge({ node }: SettlementStep, bridge: Peer): boolean {
+  return isRemoved(node.config.genesis, bridge);
+}
 
 export function signerOf(step: SettlementStep, account: Account, cluster: string): Peer | undefined {
   return rankBridges(step, account, cluster)[0];

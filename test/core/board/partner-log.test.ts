@@ -1,6 +1,7 @@
 import { expect } from 'chai';
+import { currentRecordOf } from '../../../core/board/relations.ts';
 import { mergeReport } from '../../../core/board/reports.ts';
-import { hashOf, reportTermsShape, type Report } from '../../../core/board/shapes.ts';
+import { hashOf, MAX_AHEAD_US, reportTermsShape, type Report } from '../../../core/board/shapes.ts';
 import { documentsIn } from '../../../core/governance/log/archive.ts';
 import { documentJson } from '../../../core/governance/log/exported-log.ts';
 import { toJson } from '../../../core/kernel/json-shape.ts';
@@ -11,7 +12,7 @@ import { change } from '../governance/assembly.ts';
 import { LosingAssembly } from '../governance/log/lost-validators.ts';
 
 /** Returns a report with a node's log, and a cluster record that the operators of that log have signed. */
-function reportOf(cluster: LosingAssembly, node: string): Report {
+function reportOf(cluster: LosingAssembly, node: string, bridges = [node], aheadUs = 0): Report {
   const { pure, given, config, self } = cluster.rig.node(node);
   const { genesis } = given;
   const version = { epoch: 1, version: 1 };
@@ -20,7 +21,7 @@ function reportOf(cluster: LosingAssembly, node: string): Report {
     region: 'eu/fr',
     version,
     exports: [],
-    bridges: [{ peer: self, region: 'eu/fr', address: node }],
+    bridges: bridges.map((address) => ({ peer: cluster.rig.peer(address), region: 'eu/fr', address })),
   };
   const hash = clusterRecordHash(pure, record);
   const signatures = config.genesis.operators.map((operator) => ({
@@ -40,7 +41,7 @@ function reportOf(cluster: LosingAssembly, node: string): Report {
     revocations: [],
     models: [],
     names: [],
-    issuedWallUs: cluster.wallUs,
+    issuedWallUs: cluster.wallUs + aheadUs,
   };
   return { ...terms, signature: cluster.sign(self, hashOf('report', reportTermsShape, terms, pure)) };
 }
@@ -67,5 +68,24 @@ describe('a partner cluster', () => {
     const decision = cluster.signed(cluster.draft({ 3: 'n1' }, cluster.chainOf('n1'))!);
     expect(cluster.bring({ decision })).to.equal('');
     expect(() => tellPartner('n1')).to.not.throw();
+  });
+
+  it('learns of the removal of a bridge whose own report has a later date and omits the removal', () => {
+    const cluster = new LosingAssembly(3);
+    const { pure, given } = cluster.rig.node('n1');
+    const partners = new Map<string, ReturnType<typeof mergeReport>>();
+    const tellPartner = (report: Report): string[] => {
+      const authority = { ...given.genesis, cluster: 'abroad' };
+      const receiver = { ids: pure, genesis: 'partner', authority, wallUs: cluster.wallUs, partners };
+      const partner = mergeReport(receiver, report);
+      partners.set(genesisHash(pure, given.genesis), partner);
+      return currentRecordOf(partner).bridges.map(({ address }) => address);
+    };
+    const bridges = ['s1', 's2'];
+    const postdated = reportOf(cluster, 's1', bridges, MAX_AHEAD_US);
+    expect(tellPartner(postdated)).to.deep.equal(bridges);
+    cluster.decide('n1', 'membership', change('node', { subject: cluster.rig.peer('s1'), value: 0 }));
+    expect(tellPartner(reportOf(cluster, 's2', bridges))).to.deep.equal(['s2']);
+    expect(() => tellPartner(postdated)).to.throw('is refused');
   });
 });

@@ -14,6 +14,8 @@ import {
   type SettlementPage,
 } from '../../../../core/economy/settlement/messages.ts';
 import { ANSWER, CROSS } from '../../../../core/schema/kinds.ts';
+import { ENTRIES, ENTRIES_SYNC } from '../../../../core/economy/settlement/crossings.ts';
+import { withOperatorTerms } from '../../../../core/trust/genesis.ts';
 import { envelopeOf, SECOND_US } from '../../../support/rig.ts';
 import { TradingClusters, MONTH_US, PRICE_MICROS, REQUEST_MICROS } from './trading-clusters.ts';
 
@@ -61,6 +63,25 @@ describe('settlement between clusters', () => {
     expect(openAt()).to.deep.equal([0, 0, 0, 0]);
     trade.months(3);
     expect(trade.statements('spain-1', 'france'), 'nothing is settled again').to.have.length(1);
+  });
+
+  it('sends nothing about an account to a removed bridge that the cluster record still lists', () => {
+    const { rig } = trade;
+    const node = rig.node('france-1');
+    const removed = rig.peer('france-2');
+    const { genesis } = node.config;
+    const terms = [{ ...genesis, fromWallUs: 0 }];
+    node.config = { ...node.config, genesis: withOperatorTerms(genesis, terms, [removed]) };
+    const kinds = new Set<number>();
+    rig.drops = ({ kind, from, to }) => {
+      if (from === node.self && to === removed) kinds.add(kind);
+      return from === removed || to === removed;
+    };
+    trade.serve('spain', 'france');
+    trade.serve('france', 'spain');
+    trade.months(1);
+    expect(trade.held('france-1', 'spain')!.batches.size).to.be.above(0);
+    expect([ENTRIES, ENTRIES_SYNC, SETTLEMENT_STATUS].filter((kind) => kinds.has(kind))).to.deep.equal([]);
   });
 
   it('R2-9: carries a request that only one side recorded for three periods, then drops it', () => {
