@@ -36,17 +36,18 @@ export function validCertificateOf(board: Board, node: Peer | null): Certificate
 
 /**
  * Returns a node's latest certificate. If operators signed that one at a node which had missed a decision, it may be
- * void, and then an earlier renewal by the present operators takes its place.
+ * void, and then the latest valid one takes its place. That one may predate the decision, because the next renewal can be
+ * months away, and members accept an earlier certificate while their boards list an admission of the node.
  */
 function ownCertificateOf(board: Board, self: Peer): Certificate | null {
   const { ids, authority, wallUs } = board;
   const latest = board.grants.get(self)?.certificate ?? null;
   if (latest === null || isFullySigned(ids, authority, latest)) return latest;
-  const renewal = board.complete
-    .filter(({ terms }) => terms.fromWallUs >= presentSinceWallUs(authority) && terms.untilWallUs > wallUs)
+  const valid = board.complete
+    .filter(({ terms }) => terms.untilWallUs > wallUs)
     .flatMap(grantsOf)
     .findLast(({ subject, certificate }) => subject === self && isFullySigned(ids, authority, certificate));
-  return renewal?.certificate ?? latest;
+  return valid?.certificate ?? latest;
 }
 
 /** Returns a text that changes whenever a node needs its documents again. */

@@ -1,12 +1,15 @@
 import { expect } from 'chai';
-import { endorse } from '../../../core/board/batches.ts';
+import { batchHash, endorse, grantsOf } from '../../../core/board/batches.ts';
+import { Board } from '../../../core/board/board.ts';
 import { agendaAt } from '../../../core/board/renewal.ts';
+import type { Batch } from '../../../core/board/shapes.ts';
 import { suppliedDocumentsOf } from '../../../core/board/supply.ts';
 import { clusterArchiveOf } from '../../../core/governance/state.ts';
 import { SECOND_US } from '../../../core/kernel/time.ts';
 import { certificateOf, hasVoidCertificate } from '../../../core/membership/affiliation.ts';
 import { ALIVE } from '../../../core/membership/member.ts';
 import { isStarted, memberStateOf } from '../../../core/membership/members.ts';
+import { isFullySigned } from '../../../core/trust/admission.ts';
 import { signerOf } from '../../../sim/people/boards/replica.ts';
 import { loadScenarioText } from '../../../sim/run/load.ts';
 import { World } from '../../../sim/world/world.ts';
@@ -67,7 +70,12 @@ faults:
 
 describe('a node that the operators remove and readmit', () => {
   it('R8.2-3: rejoins if it knows that its certificate is void, but has missed its removal', () => {
-    const { spare, runTo, height, isBack } = stage(63);
+    const { world, spare, runTo, height, isBack } = stage(63);
+    runTo(54);
+    // Without its earlier admissions, the node has no valid certificate to fall back on.
+    const { board } = world.boards!.replicas[spare.index];
+    for (const batch of board.complete.slice(0, -1)) board.batches.delete(batchHash(batch.terms, board.ids));
+    board.revision++;
     runTo(80);
     expect([height(), isStarted(spare.node), hasVoidCertificate(spare.node)]).to.deep.equal([1, true, true]);
     runTo(140);
@@ -118,6 +126,21 @@ describe('a node that the operators remove and readmit', () => {
     board.adopt({ cards: [], batches: [batch], partners: [], drafts: null });
     expect(board.grants.get(spare.peer)!.certificate.fromWallUs).to.be.above(valid.fromWallUs);
     expect(suppliedDocumentsOf(board, spare.node.given).certificate).to.deep.equal(valid);
+  });
+
+  it('is given an admission from before the change of threshold, if every later one is void', () => {
+    const { world, spare, runTo } = stage(63);
+    runTo(80);
+    const replica = world.boards!.replicas[spare.index];
+    const { ids, authority, complete } = replica.board;
+    const [first] = complete;
+    const isVoid = (batch: Batch): boolean => !isFullySigned(ids, authority, grantsOf(batch)[0].certificate);
+    const batches = [first, ...complete.filter(isVoid)];
+    const board = new Board(ids, replica).adopt({ cards: [], batches, partners: [], drafts: null });
+    expect(board.grants.get(spare.peer)!.certificate.fromWallUs).to.be.above(first.terms.fromWallUs);
+    expect(suppliedDocumentsOf(board, spare.node.given).certificate).to.deep.equal(
+      grantsOf(first).find(({ subject }) => subject === spare.peer)!.certificate,
+    );
   });
 
   it('R8.2-3: learns nothing and stays out without a readmission', () => {
