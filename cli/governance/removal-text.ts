@@ -1,9 +1,13 @@
 /** Describes what a proposal's removals affect, in the same words for its author, its voters and the list of proposals. */
 import { fingerprintOf } from '../../core/board/shapes.ts';
+import { quorumOf } from '../../core/governance/consensus/quorum.ts';
 import { CHANGES, type Change } from '../../core/governance/documents/changes.ts';
+import { electorateOf, type Rules } from '../../core/governance/rules/rules.ts';
 import { isRemoved } from '../../core/trust/genesis.ts';
 import type { DecisionLog } from '../../live/client/decision-log.ts';
+import { hasValidator } from '../../live/client/governance-warnings.ts';
 import { escapeControls } from '../terminal/lines.ts';
+import { rulesAfter } from './consequences.ts';
 
 /** Returns the removals among the changes, and those that the changes make permanent. */
 export function removalsIn({ steps, archive }: DecisionLog, changes: readonly Change[]): Change[] {
@@ -23,9 +27,22 @@ function isRemoval({ what, value }: Change): boolean {
 }
 
 export function describeRemovals(log: DecisionLog, changes: readonly Change[]): string[] {
-  return removalsIn(log, changes)
-    .flatMap((removal) => describeRemoval(log, removal))
-    .map(escapeControls);
+  const removals = removalsIn(log, changes);
+  const lines = removals.flatMap((removal) => describeRemoval(log, removal));
+  if (!log.isCouncil && endsQuorum(log, removals))
+    lines.push(
+      'too few validators then remain to count votes; first move them with `watershed appoint NODE`, or afterwards run `watershed appoint NODE --recover`',
+    );
+  return lines.map(escapeControls);
+}
+
+/** Returns true if the removals ban a validator, and leave the voting operators without a quorum of validators. */
+function endsQuorum(log: DecisionLog, removals: readonly Change[]): boolean {
+  const before = rulesAfter(log, []);
+  const after = rulesAfter(log, removals);
+  const voters = electorateOf(after, log.wallUs);
+  const countIn = (rules: Rules): number => voters.filter((seat) => hasValidator(rules, seat)).length;
+  return countIn(after) < Math.min(countIn(before), quorumOf(voters.length));
 }
 
 function describeRemoval(log: DecisionLog, { what, name, subject }: Change): string[] {

@@ -33,6 +33,7 @@ import {
   queueGossip,
   logKeyOf,
   ingestDocument,
+  isSelfRemoved,
   scopesShape,
   type Governance,
   type GovernanceStep,
@@ -256,6 +257,7 @@ function routeDocument(step: GovernanceStep, document: GovernanceDocument): Reas
   if (charter !== null) return addCharter(step, document, charter);
   const known = findLogFor(step, document);
   if (known === null) return because('subject-unknown');
+  if (document.proposal !== null && isSelfRemoved(step)) return because('proposal-at-removed-node');
   // Admissions are not part of the log, so they are checked while the signatures are collected.
   const isStranger = (one: Peer): boolean => one !== step.node.self && isNonMember(step.node, one);
   if (document.endorsement?.entry.appointments.some(({ teller: validator }) => isStranger(validator)))

@@ -200,3 +200,12 @@ export function findDocument({ archive }: Governance, name: string): GovernanceD
 export function clusterArchiveOf({ features }: Pick<GovernanceStep['node'], 'features'>): Archive | null {
   return features.governance?.scopes.get(CLUSTER)?.archive ?? null;
 }
+
+/** Returns true if a decision of the cluster bans this node now. The node's configuration can be one step behind. */
+export function isSelfRemoved({ node, now, state }: GovernanceStep): boolean {
+  const own = state?.scopes.get(CLUSTER);
+  if (own === undefined) return false;
+  const isCurrent = now.wallUs < own.inForce.untilWallUs;
+  const { removedNodes } = isCurrent ? own.inForce : findActiveEffects(own.archive.chain, now.wallUs);
+  return removedNodes.includes(node.self);
+}

@@ -23,6 +23,7 @@ import {
   logKeyOf,
   sign,
   ingestDocument,
+  isSelfRemoved,
   type Governance,
   type GovernanceStep,
 } from './state.ts';
@@ -50,7 +51,7 @@ const ASK_US = 2_000_000;
 const ASK_REMOTE_US = 10_000_000;
 /** A ballot listed in a validator's poll is presumed lost or fabricated if it has not arrived after this long. */
 const LOST_US = 20_000_000;
-/** Retry delay after a failed write. */
+/** Retry delay after a failed write, and while this node is removed. */
 const RETRY_US = 1_000_000;
 
 /** Signs polls for finished ballots and runs consensus on the next entry. Returns the next wake-up time. */
@@ -58,6 +59,8 @@ export function runValidator(step: GovernanceStep, state: Governance): number {
   const { chain } = state.archive;
   const seat = chain.electorate.find(({ teller: validator }) => validator === step.node.self);
   if (seat === undefined || rivalsOf(state.archive).length > 0) return NEVER_US;
+  // Members refuse a removed node. A sole validator is a quorum by itself, so it would make decisions that only it applies.
+  if (isSelfRemoved(step)) return step.now.monoUs + RETRY_US;
   if (state.closing === null)
     storeConsensus(step, state, beginHeight(chain.height + 1, hasNeverVoted(step, state, seat) ? 0 : null));
   if (state.closing!.wholeFrom !== 0 && isContinuedBy(state.archive, step.node.self, step.node.bootCount))

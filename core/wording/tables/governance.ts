@@ -35,6 +35,8 @@ export const GOVERNANCE = {
   'signers-out-of-office':
     'it would undo later decisions, and its signers are no quorum of the current operators',
   'validator-not-member': 'each new validator must be an admitted member of the cluster',
+  'proposal-at-removed-node':
+    'the operators have removed this node, so no vote can follow; propose at another node',
   'other-entry-chosen': 'operators have chosen another',
   'unknown-track': (track: string) => `there is no track ${track}`,
   'proposal-unsigned': 'no operator has signed it',

@@ -1,4 +1,6 @@
 import type { Appointment, Proposal } from '../../../core/governance/documents/documents.ts';
+import { WALL_EPOCH_US } from '../../base/clocks.ts';
+import type { Machine } from '../../world/machine.ts';
 import type { World } from '../../world/world.ts';
 import { onceSettled } from '../fault-model/limits.ts';
 import { healthyForUs, isSettled } from '../fault-model/settled.ts';
@@ -36,6 +38,7 @@ export class ValidatorLivenessCheck extends InternalCheck {
         open.size > 0 &&
         healthyForUs(world, machine) > 0 &&
         isFollowedBy(world, machine, scope) &&
+        !isRemoved(world, machine) &&
         // A fork halts consensus until operators resolve it.
         documents.every(({ decision }) => decision?.entry.before !== chain.head);
       // A validator that is waiting for a date does not notice a clock jump immediately.
@@ -66,6 +69,12 @@ export class ValidatorLivenessCheck extends InternalCheck {
     if (lastUs >= duty.waitUs + PROMPT_US)
       this.violate(world, `${machine.spec.name}, for ${scope.name}, does not ${duty.what}`);
   }
+}
+
+/** Returns true if the node's own log bans it, by the true time or by its own clock. It must then stop counting. */
+function isRemoved(world: World, machine: Machine): boolean {
+  const ownUs = world.stepper.clockOf(machine).wallUs - WALL_EPOCH_US;
+  return [world.nowUs, ownUs].some((atUs) => world.settlements.knowsOfRemoval(machine, atUs));
 }
 
 /** Describes the next thing to decide, or returns null. */

@@ -147,6 +147,12 @@ export abstract class DecidedSettings {
     return this.scopes.length > 0 && this.isOff(subject.spec.cluster, NODE, pure.idOf(self), nowUs);
   }
 
+  /** Returns true if a node's own log bans it. */
+  knowsOfRemoval(machine: Machine, nowUs: number): boolean {
+    const { pure, self } = machine.node;
+    return this.isOff(machine.spec.cluster, NODE, pure.idOf(self), nowUs, [machine]);
+  }
+
   /** Returns true if a decision to remove the node has ever been in force. */
   wasRemoved(subject: Machine, nowUs: number): boolean {
     const wallUs = WALL_EPOCH_US + nowUs;
@@ -166,10 +172,16 @@ export abstract class DecidedSettings {
     return [...own, ...council].some(({ what }) => changes.some((name) => numberOfChange(name) === what));
   }
 
-  private isOff(cluster: string, what: number, name: string, nowUs: number): boolean {
+  private isOff(
+    cluster: string,
+    what: number,
+    name: string,
+    nowUs: number,
+    readers = this.machines,
+  ): boolean {
     if (this.scopes.length === 0) return false;
     const wallUs = WALL_EPOCH_US + nowUs;
-    return this.machines.some((machine) => {
+    return readers.some((machine) => {
       if (machine.spec.cluster !== cluster) return false;
       const { own, council } = this.heardBy(machine, wallUs);
       const lastOf = (effects: readonly Effect[]): number | null =>

@@ -181,7 +181,7 @@ describe('an act that is hard to undo', function () {
   it('describes a removal alike to its author, to voters and in the list', async () => {
     for (const key of ['', SECOND]) await type(`cluster sign --approve charter ${key}`);
     const effects =
-      /lyon \(\S+\) is cut off, with any data that only it stores operator \d then needs another validator/;
+      /lyon \(\S+\) is cut off, with any data that only it stores operator \d then needs another validator too few validators .* NODE --recover/;
     expect(await onTerminal('propose Out --remove 2', 'n')).to.match(
       /key of operator 2 .* neither sign nor vote/,
     );

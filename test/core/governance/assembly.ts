@@ -145,8 +145,10 @@ export class Assembly {
 
   appoint(by: number, node: string): string {
     const { rig } = this;
+    const { id, appointed } = this.stateOf('n1').archive.chain;
+    this.versions = Math.max(this.versions, appointed.get(this.operator(by))?.version ?? 0);
     const terms = {
-      chain: this.stateOf('n1').archive.chain.id,
+      chain: id,
       operator: this.operator(by),
       teller: rig.peer(node),
       boot: rig.station(node).bootCount,

@@ -280,6 +280,9 @@ describe('governance invariants', () => {
     expect(look([{ proposal }, ...cast.slice(1), ...listed])).to.deep.equal([]);
     const appointment = { chain, operator, teller: validator, boot: 1, version: 1, signature: '' };
     expect(look([{ appointment }])).to.deep.equal(['vote on a validator appointment']);
+    // A removed validator must not vote.
+    world.settlements.knowsOfRemoval = (machine) => machine === world.machines[0];
+    expect(look([{ appointment }])).to.deep.equal([]);
   });
 
   it('documents-kept detects a node that loses a ballot that it received or held', () => {
