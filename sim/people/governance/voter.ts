@@ -58,6 +58,8 @@ export class Voter {
   /** The proposals already considered, by hash. */
   private readonly considered = new Map<string, { readonly atUs: number; readonly takesPart: boolean }>();
   private wakeUs = Infinity;
+  /** True once any node has returned the charter. */
+  private hasSeenLog = false;
   /** The time at which the operator first saw its validator down. */
   private downSinceUs = Infinity;
   /** The number of consecutive polls in which the validator was waiting for other members' logs. */
@@ -128,7 +130,12 @@ export class Voter {
   /** Reacts to the decision log after a complete read. */
   private think(source: Machine): void {
     const { chain, open } = this.read;
-    if (chain === null) return;
+    if (chain === null) {
+      // The log exists, so this node is not a member or has lost its copy.
+      if (this.hasSeenLog) this.messenger.turnToNext(this.voters.world.nowUs);
+      return;
+    }
+    this.hasSeenLog = true;
     this.maintainValidator();
     this.endValidatorWait();
     if (open.fork !== null) this.choose(source, open.fork.height, open.fork.rivals);

@@ -1,5 +1,6 @@
 import { expect } from 'chai';
 import { OUTCOMES } from '../../../../core/governance/documents/documents.ts';
+import { Voters } from '../../../../sim/people/governance/voters.ts';
 import { simulate } from '../../../../sim/run/simulate.ts';
 import { World } from '../../../../sim/world/world.ts';
 import { load } from '../../support/scenario-text.ts';
@@ -137,6 +138,22 @@ describe('simulated voters', () => {
     const world = run(scenario(RETRIES, crash));
     expect(archivesOf(world)[0]!.chain.rules.seats.map(({ teller: validator }) => validator)).to.include(3);
     expect(world.machines[0]!.node.config.parameters.retries).to.equal(5);
+  });
+
+  it('leave a node that answers without the decision log, and still vote', () => {
+    const text = scenario(`recovers: 5s, ${RETRIES.replace('by: 2,', 'by: 2, against: [1, 3],')}`).replace(
+      'nodes: { node:',
+      'nodes: { outsider: { types: [index], joins: 1h }, node:',
+    );
+    const world = new World(load(text));
+    world.start();
+    world.run(19e6);
+    // After one timeout, each operator uses the cluster's first node, which has not joined.
+    const voters = world.populations.find((one) => one instanceof Voters)!;
+    for (const { messenger } of voters.list) messenger.turnToNext(world.nowUs);
+    world.run(240e6);
+    const { chain } = world.machines.at(-1)!.node.features.governance!.scopes.get('cluster')!.archive;
+    expect([...chain.outcomes.values()].map((at) => OUTCOMES[at])).to.deep.equal(['rejected']);
   });
 
   it('rotate their validator periodically if configured to', () => {
