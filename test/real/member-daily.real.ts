@@ -176,10 +176,10 @@ describe('the member page in daily use @browser', function () {
       const tab = await phone.context().newPage();
       await tab.addInitScript(HOLD_STORAGE_RESULTS);
       await tab.goto(phone.url());
-      await tab.waitForFunction('held.length > 0');
+      await eventually('the first read', () => tab.evaluate('held.length > 0'));
       if (moment === 'after it has loaded') {
         await tab.evaluate('held.shift()()');
-        await see(tab, 'Upstream');
+        await see(tab, /^Source$/);
       }
       model.script = answer('Downstream');
       await converse('Mouth');
