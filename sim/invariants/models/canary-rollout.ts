@@ -54,6 +54,12 @@ interface Poll {
   readonly ahead: Set<number>;
 }
 
+/** The versions of one model on a node. */
+interface Versions extends Omit<CurrentRecord, 'name'> {
+  /** The node has since deleted `previous`. A copy that it downloads again, e.g. to relay it, is not a rollback version. */
+  readonly isPreviousDeleted?: boolean;
+}
+
 /** A node's rollout activity since it started. */
 class RolloutActivity {
   /** Keyed by the version to be tried. */
@@ -65,7 +71,7 @@ class RolloutActivity {
   /** Versions for which the node has searched for holders. */
   readonly sought = new Set<string>();
   /** The version last seen running, by model. */
-  readonly currents = new Map<string, Omit<CurrentRecord, 'name'>>();
+  readonly currents = new Map<string, Versions>();
   /** Trial verdicts that the node must publish, by version. */
   readonly verdicts = new Map<string, boolean>();
   /** Versions whose latest load failed. */
@@ -197,7 +203,11 @@ export class CanaryRolloutCheck extends InternalCheck {
   }
 
   private checkStore(world: World, machine: Machine, activity: RolloutActivity, { writes }: Store): void {
-    for (const { record } of writes) {
+    for (const { key, record } of writes) {
+      if (record === null)
+        for (const [name, versions] of activity.currents)
+          if (key === `model/held/${versions.previous}/0`)
+            activity.currents.set(name, { ...versions, isPreviousDeleted: true });
       const { verdict = null, current = null } = record?.model ?? {};
       if (verdict !== null && verdict.isGood && isKnownBad(machine, verdict.id))
         this.violate(world, `${machine.spec.name} records a version as good that was found bad`);
@@ -287,7 +297,7 @@ function findWrongDrop(
   world: World,
   machine: Machine,
   { promised, verdicts, failedLoads }: RolloutActivity,
-  before: Omit<CurrentRecord, 'name'>,
+  before: Versions,
   { name, id, isTrial, isWanted }: CurrentRecord,
 ): string | null {
   if (before.id === '') return null;
@@ -309,7 +319,10 @@ function findWrongDrop(
     return mayRun(world, machine, id)
       ? null
       : `rolls back to ${labelOfVersion(world, id)}, which it must not run`;
-  const hasWayBack = isCompleteAt(machine, before.previous) && mayRun(world, machine, before.previous);
+  const hasWayBack =
+    before.isPreviousDeleted !== true &&
+    isCompleteAt(machine, before.previous) &&
+    mayRun(world, machine, before.previous);
   return hasWayBack ? `drops ${label} without rolling back to the previous version` : null;
 }
 

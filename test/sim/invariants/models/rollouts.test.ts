@@ -4,7 +4,12 @@ import { SECOND_US } from '../../../../core/kernel/time.ts';
 import * as kinds from '../../../../core/schema/kinds.ts';
 import { recordOf } from '../../../../core/schema/disk-records.ts';
 import { ORDER_CHECK, ORDER_REMOVE } from '../../../../core/schema/model-bodies.ts';
-import { modelRecordOf, type CurrentRecord, type ModelRecord } from '../../../../core/schema/model-record.ts';
+import {
+  heldKey,
+  modelRecordOf,
+  type CurrentRecord,
+  type ModelRecord,
+} from '../../../../core/schema/model-record.ts';
 import { Lineage } from '../../../../sim/checks/lineage.ts';
 import { ChunkServingCheck } from '../../../../sim/invariants/models/chunk-serving.ts';
 import type { Invariant } from '../../../../sim/invariants/support/invariant.ts';
@@ -156,6 +161,21 @@ describe('versions-tried', () => {
     expect(goBack(two, 10_000), 'no other version is due').to.equal(violation);
     load('');
     expect(goBack(three, 10_000), 'the version has loaded').to.equal(violation);
+  });
+
+  it('expects a rollback to the previous version unless the node has deleted it', () => {
+    const { models, other, one, two, say, wait, change } = setTrial();
+    models.registry.verdicts.set(two, { id: two, judge: other, isGood: false, signature: '' });
+    models.currents.set('m', { ...models.currents.get('m')!, id: two, previous: one });
+    // Version 1 is complete at the drop in every case. After its deletion, it stands for a new download.
+    const dropAfterDeleting = (id: string): string =>
+      wait(1) +
+      say(kinds.STORE, { writes: [{ key: heldKey(id, 0), record: null }] }, DISK) +
+      change({ id: '' });
+    expect(dropAfterDeleting(one)).to.equal('');
+    expect(dropAfterDeleting(two)).to.equal(
+      'drops version 2 of m without rolling back to the previous version',
+    );
   });
 
   it('detects a node that misreports whether it is willing to be the canary', () => {
