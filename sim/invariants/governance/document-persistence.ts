@@ -1,4 +1,4 @@
-import type { GovernanceDocument } from '../../../core/governance/documents/documents.ts';
+import type { Entry, GovernanceDocument } from '../../../core/governance/documents/documents.ts';
 import type { Governance } from '../../../core/governance/state.ts';
 import type { Peer } from '../../../core/kernel/peers.ts';
 import type { Scope } from '../../people/governance/scopes.ts';
@@ -130,7 +130,8 @@ export class DocumentPersistenceCheck extends InternalCheck {
       unstored,
       isCharterStored: disk.records.has(`governance/${scope.key}/charter`),
     });
-    for (const id of findRolledBack(open, before?.open)) this.rolledBack.add(`${machine.index} ${id}`);
+    const suspended = findNewlySuspended(open, before?.open);
+    for (const id of findCountedProposals(open, suspended)) this.rolledBack.add(`${machine.index} ${id}`);
     if (before?.losses !== diskLosses) return;
     const isOfHead = before.head === chain.head;
     if (isOfHead) this.lookForDecision(world, machine, scope, chain.height);
@@ -145,6 +146,8 @@ export class DocumentPersistenceCheck extends InternalCheck {
       const isKept = isSame || (isStored(name) && !before.unstored.includes(kindOf(document)?.about ?? ''));
       this.checked++;
       if (!isKept || there.has(document)) continue;
+      // The head is also unchanged if the node appended entries and a fork rolled them back, all since the last tick.
+      if (isReplacedAppointment(document, suspended)) continue;
       // If an author has too many proposals, the latest are dropped with their ballots, even if space was freed later.
       const proposal = document.proposal ?? open.get(document.ballot?.proposal ?? '')?.proposal ?? null;
       const entries = chain.height - chain.names.indexOf(before.head);
@@ -197,11 +200,25 @@ function isContested(open: Named): boolean {
   return [...open.values()].some(({ decision, resolution }) => (decision ?? resolution) !== null);
 }
 
-/** Returns the open proposals whose counts a fork has moved out of the log, or kept out of it, since the last tick. */
-function findRolledBack(open: Named, before: Named | undefined): string[] {
-  const signatures = new Set<string>();
+/** Returns the entries that a fork has moved out of the log, or kept out of it, since the last tick. */
+function findNewlySuspended(open: Named, before: Named | undefined): Entry[] {
+  const entries: Entry[] = [];
   for (const [name, { decision }] of open)
-    if (decision?.entry.proposal && !before?.has(name)) signatures.add(decision.entry.proposal.signature);
+    if (decision !== null && !before?.has(name)) entries.push(decision.entry);
+  return entries;
+}
+
+/** Returns true if the document is a validator appointment, and an entry records it or a later one of its operator. */
+function isReplacedAppointment({ appointment }: GovernanceDocument, entries: readonly Entry[]): boolean {
+  if (appointment === null) return false;
+  return entries
+    .flatMap(({ appointments }) => appointments)
+    .some(({ operator, version }) => operator === appointment.operator && version >= appointment.version);
+}
+
+/** Returns the open proposals that the entries count. */
+function findCountedProposals(open: Named, entries: readonly Entry[]): string[] {
+  const signatures = new Set(entries.map(({ proposal }) => proposal?.signature));
   return [...open].flatMap(([id, { proposal }]) =>
     proposal && signatures.has(proposal.signature) ? [id] : [],
   );
