@@ -48,6 +48,8 @@ export class SettlementCompletenessCheck extends Guarantee {
   private readonly entered = new Map<string, Entered>();
   /** When a bridge first requested the other side's entries, keyed by bridge, account and end of period. */
   private readonly askedUs = new Map<string, number>();
+  /** The bridges that have replied to those requests, with the same keys. The signer can change before it signs. */
+  private readonly sources = new Map<string, Set<Machine>>();
   /** The end of the period that each request for entries covers. */
   private readonly untilWallUs = new Map<string, number>();
   /** For each account, maps the id of each settled item to its statement number. Checked statement numbers are also keys. */
@@ -76,8 +78,10 @@ export class SettlementCompletenessCheck extends Guarantee {
     const { account, number, items } = envelope.body;
     const machine = world.machines[envelope.from];
     const untilWallUs = this.untilWallUs.get(questionOf(envelope));
-    if (number > 0 || machine === undefined || machine.adversary !== null || untilWallUs === undefined)
-      return;
+    if (number > 0 || machine === undefined || untilWallUs === undefined) return;
+    const key = `${envelope.origin} ${nameOf(account)} ${untilWallUs}`;
+    this.sources.set(key, (this.sources.get(key) ?? new Set<Machine>()).add(machine));
+    if (machine.adversary !== null) return;
     const held = writtenAccounts(machine).find((one) => nameOf(one.account) === nameOf(account));
     const inTime = new Set(
       [...(held?.batches.values() ?? [])].flatMap((batch) =>
@@ -151,7 +155,8 @@ export class SettlementCompletenessCheck extends Guarantee {
     const complain = (what: string): void =>
       this.violate(world, `statement ${number} of ${left.spec.cluster} and ${right.spec.cluster} ${what}`);
     const sides = [left, right].map((one) => this.enteredBy(one, account).entries);
-    const readUs = this.askedUs.get(`${left.index} ${account} ${statement.wallUs}`) ?? -Infinity;
+    const readKey = `${left.index} ${account} ${statement.wallUs}`;
+    const readUs = this.askedUs.get(readKey) ?? -Infinity;
     // A bridge that has restarted may have lost unwritten entries or dropped settled entries.
     const isLasting = left.anchorUs < readUs && right.anchorUs < readUs;
     for (const { id, micros, isLeft } of items) {
@@ -193,9 +198,13 @@ export class SettlementCompletenessCheck extends Guarantee {
     const sinceWallUs = held.statements[number - 1 - PERIODS]?.wallUs ?? 0;
     const isDue = ({ wallUs, sinceUs }: { wallUs: number; sinceUs: number }): boolean =>
       wallUs <= statement.wallUs && wallUs >= sinceWallUs && sinceUs < readUs;
+    // An entry that an earlier signer lacked when it was read is due in the next statement.
+    const others = [right, ...(this.sources.get(readKey) ?? [])].map(
+      (one) => this.enteredBy(one, account).entries,
+    );
     for (const [id, entry] of sides[0]) {
-      const other = sides[1].get(id);
-      if (settled.has(id) || !isAlike(other, entry) || !isDue(entry) || !isDue(other!)) continue;
+      if (settled.has(id) || !isDue(entry)) continue;
+      if (!others.every((side) => isAlike(side.get(id), entry) && isDue(side.get(id)!))) continue;
       complain('lacks an item that both bridges recorded');
       return;
     }

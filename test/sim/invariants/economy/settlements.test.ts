@@ -163,14 +163,16 @@ describe('settlement invariants', () => {
     const signer = bridges.find((i) => world.machines[i]!.peer === statement.signatures[0]!.bridge)!;
     const held = heldBy(signer);
     const pages = [held.settled.get(statement.number)!];
-    const judge = (changed: StatementItem[][]): string[] => {
+    const judge = (changed: StatementItem[][], sources: number[] = []): string[] => {
       const invariant = new SettlementCompletenessCheck(new Lineage());
       Object.assign(held, { statements: [] });
       invariant.onTick({ ...world, nowUs: world.nowUs } as World);
       const asked = { account, number: 0, untilWallUs: statement.wallUs, after: '' };
-      const ask = { kind: SETTLEMENT_QUERY, from: signer, to: signer, body: asked };
+      const ask = { kind: SETTLEMENT_QUERY, from: signer, to: signer, origin: signer, body: asked };
       const later = { ...world, nowUs: world.nowUs + 1e6 } as World;
       invariant.onSent(later, testEnvelope(ask));
+      const page = { ...ask, kind: SETTLEMENT_PAGE, body: { account, number: 0, items: [] } };
+      for (const from of sources) invariant.onSent(later, testEnvelope({ ...page, from }));
       held.statements.push({ ...statement, count: changed.flat().length });
       held.settled.set(statement.number, changed.flat());
       invariant.onTick(later);
@@ -180,6 +182,10 @@ describe('settlement invariants', () => {
     expect(judge(pages)).to.deep.equal([]);
     const [first, ...others] = pages.flat();
     expect(judge([others]).join()).to.match(/lacks an item that both bridges recorded$/);
+    const countersigner = statement.signatures[1]!.bridge;
+    const uninformed = world.machines.findIndex((one) => writtenAccounts(one).length === 0);
+    expect(judge([others], [countersigner]).join()).to.match(/lacks an item that both bridges recorded$/);
+    expect(judge([others], [uninformed]), 'an earlier signer lacked the item').to.deep.equal([]);
     expect(judge([[first!, first!, ...others]]).join()).to.match(/is already in statement \d+$/);
     expect(judge([[{ ...first!, micros: 1 }, ...others]]).join()).to.match(/at a different price/);
     expect(judge([[...others, first!, { ...first!, id: 'x' }]]).join()).to.match(/did not record$/);
