@@ -15,6 +15,7 @@ import { LosingAssembly } from '../governance/log/lost-validators.ts';
 function reportOf(cluster: LosingAssembly, node: string, bridges = [node], aheadUs = 0): Report {
   const { pure, given, config, self } = cluster.rig.node(node);
   const { genesis } = given;
+  const { archive } = cluster.stateOf(node);
   const version = { epoch: 1, version: 1 };
   const record = {
     genesis,
@@ -35,7 +36,7 @@ function reportOf(cluster: LosingAssembly, node: string, bridges = [node], ahead
     decisions: JSON.stringify({
       format: 1,
       genesis: toJson(genesisShape, genesis, (peer) => pure.idOf(peer)),
-      documents: documentsIn(cluster.stateOf(node).archive).map((one) => documentJson(one, pure)),
+      documents: documentsIn(archive, 0, 1 + archive.decisions.length).map((one) => documentJson(one, pure)),
     }),
     offers: [],
     revocations: [],
@@ -68,6 +69,29 @@ describe('a partner cluster', () => {
     const decision = cluster.signed(cluster.draft({ 3: 'n1' }, cluster.chainOf('n1'))!);
     expect(cluster.bring({ decision })).to.equal('');
     expect(() => tellPartner('n1')).to.not.throw();
+  });
+
+  it('refuses reports after a fork has discarded a change of operators, until the next such change', () => {
+    const cluster = new LosingAssembly(1, 1);
+    const { pure, given } = cluster.rig.node('n1');
+    const partners = new Map<string, ReturnType<typeof mergeReport>>();
+    const tellPartner = (): void => {
+      const authority = { ...given.genesis, cluster: 'abroad' };
+      const receiver = { ids: pure, genesis: 'partner', authority, wallUs: cluster.wallUs, partners };
+      partners.set(genesisHash(pure, given.genesis), mergeReport(receiver, reportOf(cluster, 's1')));
+    };
+    const threshold = change('threshold', { value: 1 });
+    cluster.lose(['n1'], () => cluster.setRetries('n1', 4));
+    const kept = cluster.chainOf('n1').names[1]!;
+    cluster.continueWith({ 1: 's1' });
+    cluster.decide('s1', 'membership', threshold);
+    tellPartner();
+    cluster.bringBack(['n1']);
+    cluster.settle(1, 1, kept);
+    cluster.advance(60);
+    expect(tellPartner).to.throw('it omits a change of operators');
+    cluster.decide('n1', 'membership', threshold);
+    expect(tellPartner).to.not.throw();
   });
 
   it('learns of the removal of a bridge whose own report has a later date and omits the removal', () => {
