@@ -27,6 +27,7 @@ import {
 import {
   mayBeExpired,
   mayFillUp,
+  mayLackRoom,
   hostsOf,
   isTooLarge,
   scrubCycleUs,
@@ -134,7 +135,7 @@ function mayBeSafe(
   pod: OwnedPod,
 ): boolean {
   const policy = pod.policies[pod.policies.length - 1];
-  const lacksRoom = (host: Machine): boolean => mayFillUp(world, host) || isTooLarge(world, [host], pod);
+  const lacksRoom = (host: Machine): boolean => mayLackRoom(world, host, pod);
   const isAwaited = (host: Machine): boolean =>
     isLive(host) && (!there.includes(host) || lacksRoom(host)) && allows(policy, host.spec.region);
   const able = there.filter(

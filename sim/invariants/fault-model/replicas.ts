@@ -69,6 +69,11 @@ export function isTooLarge(world: World, holders: readonly Machine[], pod: Owned
   return holders.some(({ spec }) => spec.podStorage!.maxPodBytes < bytes);
 }
 
+/** Returns true if the host may refuse the pod's versions, because it may be full or the pod is too large for it. */
+export function mayLackRoom(world: World, host: Machine, pod: OwnedPod): boolean {
+  return mayFillUp(world, host) || isTooLarge(world, [host], pod);
+}
+
 /** Returns the longest time between two scrubs of a chunk. A host reads at most 50 chunks a second, and rests 20 times as long. */
 export function scrubCycleUs(world: World): number {
   const [{ podScrubBytes }, { podScrubUs }] = parameterRangesOf(world);

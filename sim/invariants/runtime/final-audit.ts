@@ -1,6 +1,7 @@
 import { POD_WRITE } from '../../../core/schema/kinds.ts';
 import type { CodedReason } from '../../../core/wording/reason.ts';
 import type { BillTask, ModelTask, PodTask } from '../../people/final-audit.ts';
+import type { OwnedPod } from '../../people/pods/owned-pod.ts';
 import type { SharingAudit } from '../../people/pods/sharing-audit.ts';
 import type { Machine } from '../../world/machine.ts';
 import type { World } from '../../world/world.ts';
@@ -8,14 +9,15 @@ import { onceSettled } from '../fault-model/limits.ts';
 import { mayLackMajority } from '../fault-model/pod-hosts.ts';
 import { isSettled } from '../fault-model/settled.ts';
 import { hasConsentRoom, isDue } from '../pods/replication/expected-service.ts';
+import { knowsWrite } from '../pods/support/record-order.ts';
 import { allows, applicablePolicies } from '../support/pod-policies.ts';
 import { COMMUNITY, PEER } from '../support/constants.ts';
 import { Guarantee, isCovered, OK } from '../support/invariant.ts';
 import { isMemberOnDisk } from '../support/written-membership.ts';
 import { surelyHasTrust } from '../trust/attested-trust.ts';
 import { mayBeSuspended } from '../fault-model/restrictions.ts';
-import { podHostsOf, canRead, hasLostChunk } from '../support/stored-data.ts';
-import { mayBeExpired } from '../fault-model/replicas.ts';
+import { podHostsOf, canRead, copyOn, hasLostChunk, storedVersionsOf } from '../support/stored-data.ts';
+import { mayBeExpired, mayLackRoom } from '../fault-model/replicas.ts';
 import { isDrained } from '../fault-model/orders.ts';
 
 /** The reason for rejecting a candidate that was tried and failed. */
@@ -144,15 +146,16 @@ function findPodError(world: World, { gateway, pod, last }: PodTask): Failure {
   const writes = world.finalAudit.latestWrites(pod, last?.askedUs);
   if (pod.deletedUs < Infinity || mayBeExpired(world, pod) || writes.length === 0) return undefined;
   const hosts = podHostsOf(world, gateway.cluster);
+  const mayHandle = (one: Machine): boolean =>
+    isAble(world, one, COMMUNITY) &&
+    applicablePolicies(world, pod).every((policy) => allows(policy, one.spec.region));
   if (writes.some(({ content }) => last?.found.includes(content!.hash))) {
     // A host that is out of service may have a write that the others lack.
     const isSure = hosts.every((host) => isAble(world, host, 1)) && !hasLostChunk(world, pod, hosts);
     if (!last!.mayBeStale) return null;
+    if (cannotCatchUp(world, pod, hosts.filter(mayHandle))) return undefined;
     return isSure ? `reads of pod ${pod.name} ${through} are still marked as possibly stale` : undefined;
   }
-  const mayHandle = (one: Machine): boolean =>
-    isAble(world, one, COMMUNITY) &&
-    applicablePolicies(world, pod).every((policy) => allows(policy, one.spec.region));
   // `writes-survive` judges whether the loss of every replica was acceptable.
   const holder = world.machines.find(
     (one) =>
@@ -164,6 +167,15 @@ function findPodError(world: World, { gateway, pod, last }: PodTask): Failure {
     return undefined;
   const outcome = last?.code === OK ? 'an older version' : `error ${last?.code}`;
   return `pod ${pod.name} cannot be read ${through}, although ${holder.spec.name} has its last write (${outcome})`;
+}
+
+/** Returns true if every holder among these hosts lacks a write and may have no room for it. Any reply is then stale. */
+function cannotCatchUp(world: World, pod: OwnedPod, hosts: readonly Machine[]): boolean {
+  const versions = storedVersionsOf(world, pod);
+  const holders = hosts.filter((host) => copyOn(host, pod.id) !== null);
+  const isBehind = (host: Machine): boolean =>
+    versions.some(({ dot }) => !knowsWrite(copyOn(host, pod.id)!, dot));
+  return holders.length > 0 && holders.every((host) => isBehind(host) && mayLackRoom(world, host, pod));
 }
 
 function findSharingError(world: World, { pod, offset, step, write, flow, visit }: SharingAudit): Failure {

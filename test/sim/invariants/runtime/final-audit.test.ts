@@ -87,6 +87,54 @@ describe('final-audit', () => {
     expect(errors[0]).to.match(/cannot be read through france\/front, although \S+ has its last write/);
   });
 
+  describe('with stale reads', () => {
+    /** An owner writes from two devices. A host refuses the second concurrent write, so the owner tries the other host. */
+    function twoHosts(availableBytes: number): ResolvedScenario {
+      const nodes = ['host-1', 'host-2'].map((name) => ({
+        ...tinyNode(`france/${name}`, 'france', 'eu/fr', ['gateway', 'index', 'pod-host']),
+        podStorage: { availableBytes, maxPodBytes: 1_000, encryption: true },
+      }));
+      const base = podScenario({ people: 1, secondDevicePpm: 500_000 });
+      return { ...base, nodes: [...nodes, base.nodes.at(-1)!] };
+    }
+    const partition: ResolvedFault = {
+      kind: 'cut',
+      from: ['france/host-1'],
+      to: ['france/host-2'],
+      bothWays: true,
+      atUs: 15 * SECOND_US,
+      untilUs: 55 * SECOND_US,
+    };
+    const STALE = 'still marked as possibly stale';
+
+    it('accepts the mark if both hosts are too full to merge their concurrent versions', () => {
+      const { world, faults: errors } = audit(twoHosts(1_500), partition);
+      expect(world.finalAudit.pods.map(({ last }) => last!.mayBeStale)).to.deep.equal([true, true]);
+      expect(errors).to.deep.equal([]);
+    });
+
+    it('detects the mark if the hosts have room to merge their concurrent versions', () => {
+      const planned = healed(twoHosts(1e6));
+      const faults = [...planned.faults, partition, lose(['REPLICATE/pod'], 54)];
+      // The audit must end before the overdue repair stops the run.
+      const onStep = ({ finalAudit }: World): void => {
+        Object.assign(finalAudit, { untilUs: finalAudit.fromUs + 15 * SECOND_US });
+      };
+      const { checker } = simulate({ ...planned, faults }, { watchers: [{ onStep }] });
+      expect(
+        checker
+          .breaches()
+          .map(({ what }) => what)
+          .join(),
+      ).to.contain(STALE);
+    });
+
+    it('detects the mark if full hosts have the same version', () => {
+      const { faults: errors } = audit(twoHosts(1_500), lose(['ANNOUNCE/pod-versions'], 55));
+      expect(errors.join()).to.contain(STALE);
+    });
+  });
+
   it('does not repeat the reads of lost pods, which would keep a small gateway full', () => {
     const base = podScenario();
     const lost = { ...base.pods![0], people: 12, untilUs: 30 * SECOND_US, meanGapUs: SECOND_US / 4 };
