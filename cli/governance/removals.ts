@@ -1,9 +1,12 @@
 /** Checks the removals in a proposal, before an operator signs it or votes for it. */
+import { HOST_TYPES } from '../../core/economy/api-keys/state.ts';
 import { CHANGES, type Change } from '../../core/governance/documents/changes.ts';
 import { isRemoved } from '../../core/trust/genesis.ts';
 import { CallFailed } from '../../live/client/caller.ts';
 import type { DecisionLog } from '../../live/client/decision-log.ts';
 import { readTrustReport } from '../../live/client/trust-view.ts';
+import type { LostMajority } from '../../live/node/removal-effects.ts';
+import { counted } from '../terminal/lines.ts';
 import { warn } from '../trust/rulings.ts';
 import type { TrustContext } from '../trust/session.ts';
 import { listMembers } from '../../live/client/members.ts';
@@ -19,10 +22,13 @@ export async function checkRemovals(context: TrustContext, changes: readonly Cha
   try {
     await checkRemainingNodes(context, changes);
     await warnOfLastBridge(context, changes);
+    await warnOfLostHosts(context, changes);
   } catch (error) {
     // A failed check must not delay an emergency vote.
     if (!(error instanceof CallFailed)) throw error;
-    warn(`could not check whether this removes the last bridge or running node: ${error.message}`);
+    warn(
+      `could not check whether this removes the last bridge, running node or replica, or a majority of hosts: ${error.message}`,
+    );
   }
 }
 
@@ -112,4 +118,48 @@ async function warnOfLastBridge(
     warn(
       `removing ${bridges.map(({ name }) => name).join(', ')} leaves no bridge. The cluster would be cut off from its partners, possibly even after the removal ends. Only a bridge can report a removal, so partners keep accepting a removed bridge until you admit another. If you can, admit one first.`,
     );
+}
+
+const WITHOUT_MAJORITY = {
+  'key hosts': 'every API key is refused',
+  'pod hosts': 'sharing, policy changes and deletions wait',
+} as const;
+
+/** Asks a host that stays, because a removed node may be down or stolen. */
+async function warnOfLostHosts(
+  { url, identity, log }: TrustContext,
+  changes: readonly Change[],
+): Promise<void> {
+  const removed = removedIdsIn(log, changes);
+  if (removed.length === 0) return;
+  const hosts = (await listMembers([url], identity)).filter(({ types }) =>
+    HOST_TYPES.some((type) => types.includes(type)),
+  );
+  const leaving = hosts.filter(({ id }) => removed.includes(id));
+  if (leaving.length === 0) return;
+  const staying = hosts.filter(({ id, isAlive }) => isAlive && !removed.includes(id));
+  // A pod host is also a key host, so it knows both majorities.
+  const asked = staying.find(({ types }) => types.includes('pod-host')) ?? staying.at(0) ?? hosts[0];
+  const { removal } = await readTrustReport(asked.url, identity, removed);
+  if (removal === undefined)
+    return warn(`could not check the majorities and replicas: ${asked.name} runs a release before 0.6.0`);
+  const { majorities, regions, pods } = removal;
+  const subject = `removing ${leaving.map(({ name }) => name).join(', ')}`;
+  for (const majority of majorities) warn(`${subject} ${describeLostMajority(majority)}`);
+  if (regions.length > 0) warn(`${subject} leaves no pod host in ${regions.join(', ')}.`);
+  if (pods > 0)
+    warn(`${subject} may lose the contents of ${counted(pods, 'pod')} that no remaining host stores.`);
+  const isAtRisk = pods > 0 || majorities.some(({ awaited }) => awaited.length === 0);
+  if (isAtRisk && leaving.some(({ isAlive }) => isAlive))
+    warn(
+      'to avoid this, first admit another host with the same roles, region and trust level, and wait until it has the data. If a host is not stolen, run `watershed node leave DIR` on it before the vote, which hands over its data and its part in the majorities.',
+    );
+}
+
+function describeLostMajority({ hosts, awaited }: LostMajority): string {
+  const remedy =
+    awaited.length > 0
+      ? `you start ${awaited.join(', ')}`
+      : 'you run `watershed node reset-majority DIR` on a remaining host, which may undo recent changes';
+  return `leaves the ${hosts} without a majority, so ${WITHOUT_MAJORITY[hosts]} until ${remedy}.`;
 }

@@ -79,7 +79,8 @@ export function reportError(error: unknown, attempt: Attempt = {}): number {
   // Programs that read errors from a pipe expect one line for each message.
   const print = process.stderr.isTTY ? printError : console.error;
   for (const line of messageOf(error).split('\n')) print(line);
-  if (failure.advice !== undefined) print(failure.advice);
+  const advice = (error instanceof CallError ? error.advice : undefined) ?? failure.advice;
+  if (advice !== undefined) print(advice);
   return failure.exitCode;
 }
 

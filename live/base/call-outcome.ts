@@ -37,6 +37,8 @@ export class CallError extends Error implements CallOutcome {
   readonly retryable: boolean;
   /** True if the request certainly had no effect and never will. */
   readonly definite: boolean;
+  /** Replaces the command line's general advice, if a command has found the cause. */
+  declare advice?: string;
 
   constructor(message?: string, { retryable = false, definite = true }: Partial<CallOutcome> = {}) {
     super(message);

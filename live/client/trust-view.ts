@@ -23,8 +23,14 @@ import { GatewayCalls } from './gateway-calls.ts';
 
 const PATIENCE_MS = 3_000;
 
-export async function readTrustReport(url: string, identity: Identity): Promise<TrustReport> {
-  const call = { method: 'GET', path: '/v1/trust', patienceMs: PATIENCE_MS } as const;
+/** With the ids of nodes in `without`, the report also predicts the effects of their removal. */
+export async function readTrustReport(
+  url: string,
+  identity: Identity,
+  without: readonly string[] = [],
+): Promise<TrustReport> {
+  const path = without.length === 0 ? '/v1/trust' : `/v1/trust?without=${without.join(',')}`;
+  const call = { method: 'GET', path, patienceMs: PATIENCE_MS } as const;
   const answer = await new GatewayCalls(identity, [url]).ask(call).catch(rethrowAsCallFailed);
   return JSON.parse(Buffer.from(answer).toString('utf8'));
 }

@@ -23,6 +23,7 @@ import { listMajorityNotes } from '../ops/majority-checks.ts';
 import { listClockNotes, listEndedNotices } from '../ops/notice-notes.ts';
 import type { Note } from '../ops/problem.ts';
 import { listRecordNotes } from '../ops/record-notes.ts';
+import { listReplicaNotes } from '../ops/replica-notes.ts';
 import { listUpstreamNotes } from '../ops/upstream-notes.ts';
 import { rosterOf } from '../node/roster.ts';
 import type { Diagnosis } from '../ops/service-check.ts';
@@ -199,6 +200,7 @@ export async function reportRunning(host: AdminHost): Promise<NodeReport> {
     diskFaults: [...(live.disk.scrub?.faults.values() ?? [])],
     notes: [
       ...listMajorityNotes(node, live.driver.readClocks()),
+      ...listReplicaNotes(live, pods?.confined ?? 0),
       ...listEndedNotices(node, live.driver.readClocks()),
       ...listClockNotes(node, live.driver.readClocks(), resolve(folder)),
       ...listRecordNotes(live),

@@ -2,6 +2,7 @@
 import type { Peer } from '../../core/kernel/peers.ts';
 import { bitOfType, LEFT, MEMBER_STATES } from '../../core/membership/member.ts';
 import { memberStateOf } from '../../core/membership/members.ts';
+import type { PlacementHost } from '../../core/pods/base/placement.ts';
 import { NODE_TYPES, type NodeType } from '../../core/schema/manifest.ts';
 import { isRemoved } from '../../core/trust/genesis.ts';
 import type { LiveNode } from './live-node.ts';
@@ -55,4 +56,24 @@ export function rosterOf({ driver: { node }, board, departed, ids, names }: Live
     add(grant.subject, card?.roles ?? [], card?.address ?? '', { hasExpired });
   }
   return [...entries.values()];
+}
+
+/** Describes the pod hosts by their signed documents. */
+export function listAdmittedHosts(live: LiveNode): PlacementHost[] {
+  return rosterOf(live)
+    .filter(({ types }) => types.includes('pod-host'))
+    .map(({ peer }) => ({
+      peer,
+      region: live.board?.cards.get(peer)?.region ?? '',
+      level: grantedLevelOf(live, peer),
+      seals: true,
+      isLeaving: false,
+    }));
+}
+
+/** Returns the trust level that a node was last given, even if it has lapsed. */
+export function grantedLevelOf({ board, driver }: LiveNode, peer: number): number {
+  const ruled = driver.node.config.ruled?.get(peer);
+  const granted = Math.max(board?.grants.get(peer)?.trust ?? 0, ruled?.grant?.level ?? 0);
+  return Math.min(granted, ruled?.ceiling ?? granted);
 }

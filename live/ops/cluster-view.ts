@@ -8,12 +8,12 @@ import type { NodeType } from '../../core/schema/manifest.ts';
 import { TRUST_LEVELS } from '../../core/trust/attestation.ts';
 import { RENEW_COMMAND } from '../cluster/deadlines.ts';
 import type { LiveNode } from '../node/live-node.ts';
-import { rosterOf, type RosterEntry } from '../node/roster.ts';
+import { grantedLevelOf, rosterOf, type RosterEntry } from '../node/roster.ts';
 import { adviseUpgrade } from '../net/greeting.ts';
 import { findMissingPaths } from './missing-paths.ts';
 import { parseReply, PeerCalls } from './peer-calls.ts';
 import { idsOf, listNames, shellWord } from './problem.ts';
-import { grantedLevelOf, serviceReportSchema, type ServiceReport } from './service-report.ts';
+import { serviceReportSchema, type ServiceReport } from './service-report.ts';
 
 export const SERVICE_PATH = '/v1/reports/service';
 const REPLY_MS = 3_000;

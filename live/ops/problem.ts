@@ -33,6 +33,8 @@ export interface Note extends Pick<Finding, 'message' | 'remedy'> {
     | 'restored'
     | 'majority-reset'
     | 'majority-unchecked'
+    | 'single-replica'
+    | 'no-eligible-host'
     | 'notice-ended'
     | 'clock-unconfirmed'
     | 'certificate-name'

@@ -12,7 +12,7 @@ import { mayForward } from '../../core/requests/bridge-choice.ts';
 import { COMMUNITY, ownTrust } from '../../core/trust/attestation.ts';
 import type { LiveNode } from '../node/live-node.ts';
 import { countReplicas, countShortfall } from '../node/pod-counts.ts';
-import { rosterOf } from '../node/roster.ts';
+import { listAdmittedHosts } from '../node/roster.ts';
 import { listUnreached, unreachedSchema } from './missing-paths.ts';
 import { amountSchema, textSchema } from './neighbours.ts';
 import { billingSumOf } from '../../core/economy/ledger/billing-sum.ts';
@@ -152,15 +152,7 @@ function findIncompatibility(
 
 function reportPods(live: LiveNode, pods: PodHost, now: Now): ServiceReport['pods'] {
   const { node } = live.driver;
-  const admitted = rosterOf(live)
-    .filter(({ types }) => types.includes('pod-host'))
-    .map(({ peer }) => ({
-      peer,
-      region: live.board?.cards.get(peer)?.region ?? '',
-      level: grantedLevelOf(live, peer),
-      seals: true,
-      isLeaving: false,
-    }));
+  const admitted = listAdmittedHosts(live);
   const alive = pods.circle.filter((peer) => isAlive(node, peer));
   const isStarting = majoritiesOf(node, now) === null && alive.length === pods.circle.length;
   return {
@@ -171,11 +163,4 @@ function reportPods(live: LiveNode, pods: PodHost, now: Now): ServiceReport['pod
     isDiskFull: live.room.isFull,
     usage: podUsageOf(node, pods, live.names),
   };
-}
-
-/** Returns the trust level that a node was last given, even if it has lapsed. */
-export function grantedLevelOf({ board, driver }: LiveNode, peer: number): number {
-  const ruled = driver.node.config.ruled?.get(peer);
-  const granted = Math.max(board?.grants.get(peer)?.trust ?? 0, ruled?.grant?.level ?? 0);
-  return Math.min(granted, ruled?.ceiling ?? granted);
 }

@@ -1,4 +1,4 @@
-/** Explains errors for pods that were never written. Each host redirects to another host, so retrying cannot help. */
+/** Explains errors for pods that were never written, or have lost every replica. Each host redirects to another host, so retrying cannot help. */
 import { GatewayRefused, type PodOwner, type ReplicaState } from '../../../live/client/pod-owner.ts';
 import type { PodRecords } from '../../../live/client/pod-records.ts';
 import { checkPodIsKnown } from '../../connection/owner.ts';
@@ -12,7 +12,7 @@ function isUnwritten(places: readonly ReplicaState[]): boolean {
   return places.length > 0 && places.every(({ isSilent, sizes }) => !isSilent && sizes.length === 0);
 }
 
-/** Rewrites an error's message if its cause is that no host has any data for the pod. */
+/** Rewrites an error's message and advice if its cause is that no host has any data for the pod. */
 export async function explainEmptyPod(
   error: unknown,
   owner: PodOwner,
@@ -32,6 +32,8 @@ export async function explainEmptyPod(
       ? '. Existing grants remain valid; write some harmless contents, then run pod unshare again'
       : '';
   error.message = `no pod host has contents of ${pod.name}${way}`;
+  error.advice =
+    'Every pod host answered, so a retry helps only if an upload is still running. Either the pod was never written, or its replicas were on hosts that are gone. Write it again, or ask your operator.';
 }
 
 /** Warns if the pod is deleted, or if the grant was signed without reading the consent log (`isReported` is false). */

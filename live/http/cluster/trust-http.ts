@@ -12,6 +12,7 @@ import type { Authenticator } from '../access/authenticator.ts';
 import { sendError } from '../base/http-replies.ts';
 import { isInForce } from '../../../core/trust/standing.ts';
 import { rosterOf } from '../../node/roster.ts';
+import { predictRemoval, type RemovalEffects } from '../../node/removal-effects.ts';
 
 export interface NodeTrustReport {
   readonly id: string;
@@ -42,6 +43,8 @@ export interface TrustReport {
   readonly nodes: readonly NodeTrustReport[];
   /** The members that would ignore an operator's repeated removal. Absent up to 0.4.0, whose nodes all do. */
   readonly ignoringRepeatedRemovals?: readonly string[];
+  /** The effects of removing the nodes in `?without=ID,ID`. Absent without that parameter, and before 0.6.0. */
+  readonly removal?: RemovalEffects;
   /** Absent in version 0.2.0. */
   readonly auditing?: {
     readonly auditors: readonly string[];
@@ -60,7 +63,7 @@ export function routeTrust(app: Express, live: LiveNode, authenticator: Authenti
     if (visit === null) return;
     const { config } = live.driver.node;
     if (isAttestor(config, visit.person) || isAuditor(config, visit.person))
-      response.json(describeTrust(live));
+      response.json({ ...describeTrust(live), removal: describeRemoval(live, request.query['without']) });
     else
       sendError(
         response,
@@ -69,6 +72,12 @@ export function routeTrust(app: Express, live: LiveNode, authenticator: Authenti
         'this key is neither an operator in office nor an attestor or auditor',
       );
   });
+}
+
+function describeRemoval(live: LiveNode, without: unknown): RemovalEffects | undefined {
+  if (typeof without !== 'string') return undefined;
+  const removed = without.split(',').flatMap((id) => live.ids.find(id) ?? []);
+  return predictRemoval(live, removed);
 }
 
 function describeTrust(live: LiveNode): TrustReport {

@@ -92,10 +92,12 @@ export class Operators {
   }
 }
 
-/** Returns the problems and notes that `node status` prints. */
+/** Returns the problems and notes that `node status` prints, except the note that a sole pod host always has. */
 export async function readStatus({ folder }: Host): Promise<string[]> {
   const { out } = await cli('node', 'status', folder);
-  return out.split('\n\n').filter((paragraph) => /^(error|warning|note): /.test(paragraph));
+  return out
+    .split('\n\n')
+    .filter((paragraph) => /^(error|warning|note): (?!This host has the only replica)/.test(paragraph));
 }
 
 function parseAdvice(paragraph: string): Advice[] {
