@@ -10,11 +10,15 @@ import { readSettlements, transfersOf } from '../../live/client/settlement-clien
 import type { SettlementReport, StatementReport } from '../../live/http/economy/settlements-http.ts';
 import { ClusterClient, keyFolder, type ClusterOptions } from '../connection/cluster-client.ts';
 import { checkLength, isSameDay, readBankLine, type BankLine, type BankOptions } from './bank-reference.ts';
+import { warnIfIncomplete } from './incomplete.ts';
 import { formatTime } from '../governance/format.ts';
 import { escapeControls, printLine } from '../terminal/lines.ts';
 import { UsageError } from '../terminal/usage.ts';
 import { explainReceived } from '../../core/wording/released.ts';
 import { isoTime, printJson, refuseJson, type JsonOption } from '../terminal/json.ts';
+
+const UNMATCHED_USAGE =
+  'Compare them with `watershed ledger settle` at the other cluster. A statement includes only usage that both clusters have on record, so the serving cluster is not paid for the rest.';
 
 /** With an amount, records a payment from the other cluster. Without one, prints the debts. */
 export async function settleDebts(
@@ -36,20 +40,25 @@ export async function settleDebts(
   const report = await readSettlements(bridges, identity);
   const wallUs = report.wallMs * 1_000;
   const settlements = report.settlements.filter((one) => cluster === undefined || one.cluster === cluster);
-  if (cluster !== undefined && settlements.length === 0)
+  const incomplete = report.incomplete ?? null;
+  if (cluster !== undefined && settlements.length === 0) {
+    warnIfIncomplete({ incomplete }, 'The figures', UNMATCHED_USAGE);
     throw new UsageError(`${own} has no account with ${cluster}; only a peering with a price creates one`);
+  }
   if (options.json) {
     const debts = settlements.map((one) => ({
       ...one,
       outstandingMicros: one.statements.reduce((sum, statement) => sum + outstandingOf(statement), 0),
     }));
-    printJson({ cluster: own, asOf: isoTime(wallUs), debts });
+    printJson({ cluster: own, asOf: isoTime(wallUs), debts, incomplete });
     return 0;
   }
   if (amount === undefined) {
     printLine(`Debts between ${escapeControls(own)} and its peers at ${formatTime(wallUs)}`);
-    if (settlements.length === 0) printLine('There are no debts, because no peering has a price.');
+    if (settlements.length === 0)
+      printLine('There are no debts on record. They arise only from usage under a peering with a price.');
     for (const one of settlements) describeSettlement(one, wallUs);
+    warnIfIncomplete({ incomplete }, 'The figures', UNMATCHED_USAGE);
     return 0;
   }
   // Two clusters have one account for each currency that their peerings have used.

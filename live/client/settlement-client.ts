@@ -18,11 +18,18 @@ export interface Transfer {
   readonly reference: string;
 }
 
+interface SettlementsResponse {
+  readonly wallMs: number;
+  readonly settlements: readonly SettlementReport[];
+  /** Why the bridge may lack records of usage, or null. Absent before 0.6.0. */
+  readonly incomplete?: string | null;
+}
+
 /** Asks the first bridge that answers. Rejects with CallFailed. */
 export async function readSettlements(
   bridges: readonly string[],
   identity: Identity,
-): Promise<{ readonly wallMs: number; readonly settlements: readonly SettlementReport[] }> {
+): Promise<SettlementsResponse> {
   const call = { method: 'GET', path: '/v1/settlements', patienceMs: PATIENCE_MS } as const;
   const answer = await new GatewayCalls(identity, bridges).ask(call).catch(rethrowAsCallFailed);
   return JSON.parse(Buffer.from(answer).toString('utf8'));

@@ -70,7 +70,8 @@ export const POLICY_ROUTES: Groups = {
     'GET /v1/vouchers':
       "Returns the gateway's id, epoch and address, which an operator needs to sign an [invitation link](../guides/billing.md#invitation-links).",
     'POST /v1/vouchers': "Redeems an invitation link's voucher, and opens an account.",
-    'GET /v1/settlements': 'At a bridge, returns the debts between this cluster and its partners.',
+    'GET /v1/settlements':
+      'At a bridge, returns the debts between this cluster and its partners. `incomplete` says why it may lack records.',
   },
   management: {
     'GET /v1/decisions':

@@ -4,6 +4,7 @@ import { isOperator } from '../../../core/economy/ledger/accounts.ts';
 import type { Arrears, Statement } from '../../../core/economy/ledger/settlement-documents.ts';
 import { accountsOf, unsettledOf, type AccountState } from '../../../core/economy/settlement/state.ts';
 import { counterpartyName } from '../../../core/economy/settlement/parties.ts';
+import { describeRecordGaps } from './settlement-gaps.ts';
 import type { LiveNode } from '../../node/live-node.ts';
 import { sendError } from '../base/http-replies.ts';
 import type { Authenticator } from '../access/authenticator.ts';
@@ -54,7 +55,8 @@ export function routeSettlements(app: Express, live: LiveNode, authenticator: Au
       return sendError(response, 403, 'NOT_ADMITTED', detail);
     }
     const settlements = describeSettlements(live);
-    response.json({ format: 1, node: live.config.name, wallMs: Date.now(), settlements });
+    const incomplete = describeRecordGaps(live);
+    response.json({ format: 1, node: live.config.name, wallMs: Date.now(), settlements, incomplete });
   });
 }
 

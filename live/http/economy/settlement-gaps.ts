@@ -1,0 +1,50 @@
+/** Finds the reasons why a bridge may lack some of its cluster's records of usage between clusters (R2-10). */
+import { accountsOf, rankBridges, type SettlementStep } from '../../../core/economy/settlement/state.ts';
+import { isRemoved } from '../../../core/trust/genesis.ts';
+import type { LiveNode } from '../../node/live-node.ts';
+import { rosterOf } from '../../node/roster.ts';
+
+/** Number of a cluster's bridges that receive every record of an account. The others store only their own. */
+const REPLICAS = 2;
+
+/** Returns null if no reason is known. The node must be a bridge. */
+export function describeRecordGaps(live: LiveNode): string | null {
+  const { node } = live.driver;
+  const accounts = node.features.settlement === null ? [] : accountsOf(node.features.settlement);
+  const { own, held } = node.bridge!.agreements;
+  // A new bridge has no account until it carries a priced request, so the peerings count too.
+  if (accounts.length === 0 && [...held.values()].every(({ peering }) => !peering.price)) return null;
+  // The ranking reads only the node.
+  const step: Pick<SettlementStep, 'node'> = { node };
+  const isReplica = accounts.every(
+    ({ account }) => rankBridges(step as SettlementStep, account, own).indexOf(node.self) < REPLICAS,
+  );
+  const absent = listAbsentBridges(live);
+  const gaps = [
+    ...(absent.length === 0
+      ? []
+      : [
+          `they omit any usage and statements that only removed or unreachable bridges stored (${absent.join(', ')})`,
+        ]),
+    ...(isReplica
+      ? []
+      : [`they come from ${live.config.name}, which may store only the usage that it carried`]),
+  ];
+  return gaps.length === 0 ? null : gaps.join(', and ');
+}
+
+/** Returns the names of the removed and dead bridges. A bridge that left has handed its records over. */
+function listAbsentBridges(live: LiveNode): string[] {
+  const { config, bridge } = live.driver.node;
+  const listed = bridge!.directory.entries.get(bridge!.agreements.own)?.record.bridges ?? [];
+  const cards = [...(live.board?.cards.values() ?? [])].filter(({ roles }) => roles.includes('bridge'));
+  const removed = [...new Set([...listed.map(({ peer }) => peer), ...cards.map(({ node }) => node)])]
+    .filter((peer) => isRemoved(config.genesis, peer))
+    .map((peer) => {
+      const id = live.ids.idOf(peer);
+      const card = live.board?.cards.get(peer);
+      return card ? `${config.genesis.cluster}/${card.name}` : (live.names.get(id) ?? id.slice(0, 12));
+    });
+  const dead = rosterOf(live).filter(({ types, state }) => types.includes('bridge') && state === 'dead');
+  return [...removed, ...dead.map(({ name }) => name)].sort();
+}
