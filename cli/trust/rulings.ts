@@ -12,6 +12,7 @@ import { appointedAttestors, effectsAt } from '../../core/governance/rules/effec
 import type { NodeTrust, TrustView } from '../../live/client/trust-view.ts';
 import type { ClusterOptions } from '../connection/cluster-client.ts';
 import { counted, escapeControls, printError, printLine } from '../terminal/lines.ts';
+import { quoteForShell } from '../../formats/shell.ts';
 import { UsageError } from '../terminal/usage.ts';
 import { KEY_ID_PATTERN, openTrust, readReportOf, readTrust, type TrustContext } from './session.ts';
 import { formatDay } from './show.ts';
@@ -161,7 +162,7 @@ export async function rule(
     caller.close();
   }
   await confirm(context, view, rulings);
-  warnOfBridges(view, wanted);
+  for (const warning of listBridgeWarnings(view, wanted)) warn(warning);
 }
 
 function describeEffect({ audit, level, ceiling, wallUs, untilWallUs }: Ruling): string {
@@ -196,16 +197,21 @@ async function confirm(context: TrustContext, view: TrustView, rulings: readonly
     );
 }
 
-function warnOfBridges(view: TrustView, wanted: readonly Wanted[]): void {
+/** Returns the warnings for the bridges that the rulings demote. */
+function listBridgeWarnings(view: TrustView, wanted: readonly Wanted[]): string[] {
+  if (!view.mayHavePartners) return [];
   const bridges = view.nodes.filter(({ types }) => types.includes('bridge'));
   const demoted = wanted.filter(({ node, ceiling }) => ceiling < COMMUNITY && bridges.includes(node));
   const isTrusted = (node: NodeTrust): boolean =>
     view.attestedOf(node).ceiling >= COMMUNITY && demoted.every((one) => one.node !== node);
-  if (bridges.some(isTrusted)) return;
-  for (const { node } of demoted)
-    warn(
-      `no trusted bridge is left to tell peered clusters. Ask their operators to run: watershed trust revoke ${node.id}`,
-    );
+  return demoted.flatMap(({ node: { id, name } }) => {
+    const removal = `this only lowers the trust level of ${name}, which can still send requests to peered clusters at this cluster's expense. To stop that, remove it by vote: watershed propose ${quoteForShell(`Remove ${name}`)} --remove-node ${quoteForShell(name)}`;
+    if (bridges.some(isTrusted)) return removal;
+    return [
+      removal,
+      `no trusted bridge is left to tell peered clusters of this change or of a removal, so admit another bridge. Until then, their operators can lower its level there, which does not stop its requests either: watershed trust revoke ${id}`,
+    ];
+  });
 }
 
 export function warn(text: string): void {

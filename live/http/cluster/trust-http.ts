@@ -11,6 +11,7 @@ import type { LiveNode } from '../../node/live-node.ts';
 import type { Authenticator } from '../access/authenticator.ts';
 import { sendError } from '../base/http-replies.ts';
 import { isInForce } from '../../../core/trust/standing.ts';
+import { peeredClustersOf } from '../../node/peered-clusters.ts';
 import { rosterOf } from '../../node/roster.ts';
 import { predictRemoval, type RemovalEffects } from '../../node/removal-effects.ts';
 
@@ -45,6 +46,8 @@ export interface TrustReport {
   readonly ignoringRepeatedRemovals?: readonly string[];
   /** The effects of removing the nodes in `?without=ID,ID`. Absent without that parameter, and before 0.6.0. */
   readonly removal?: RemovalEffects;
+  /** The clusters with which this cluster has a peering. Absent before 0.6.0. */
+  readonly peered?: readonly string[];
   /** Absent in version 0.2.0. */
   readonly auditing?: {
     readonly auditors: readonly string[];
@@ -96,6 +99,7 @@ function describeTrust(live: LiveNode): TrustReport {
     publishers: idsOf(publishers.filter((key) => isPublisher(config, key))),
     nodes: [...peers].map((peer) => describeNode(live, peer, members.get(peer) ?? [])),
     ignoringRepeatedRemovals: listOutdatedMembers(live),
+    peered: peeredClustersOf(live),
     auditing: {
       auditors: idsOf([...(decided?.auditors?.keys() ?? [])].filter((key) => isAuditor(config, key))),
       requiredSinceWallUs: decided?.auditsSinceWallUs ?? null,
