@@ -76,7 +76,8 @@ export async function showDecisions(which: string | undefined, options: Decision
   const { proposals } = log;
   if (proposals.length > 0) printLine('\nOpen proposals');
   for (const [name, proposal] of proposals) printBlock(describeOpen(log, name, proposal));
-  if (log.steps.length > 0) printLine('\nDecided');
+  if (log.steps.length > 0)
+    printLine('\nDecided (in order; an entry may have been added later than its date in the signed log)');
   for (const step of log.steps) printLine(`  ${describeDecision(log, step)}`);
   printUnconfirmed(log);
   printFork(log);

@@ -1,6 +1,7 @@
 /** Finds out whether a cluster's validators can count votes. */
 import { canCountVotes } from '../../core/governance/consensus/quorum.ts';
 import { quorumOfChain } from '../../core/governance/log/chain.ts';
+import { isRemoved } from '../../core/trust/genesis.ts';
 import { CallFailed, readFrom } from '../../live/client/caller.ts';
 import type { DecisionLog } from '../../live/client/decision-log.ts';
 import { listMembers, type Member } from '../../live/client/members.ts';
@@ -25,25 +26,48 @@ export async function readLogs({ at }: TrustContext, members: readonly Member[])
   return (await Promise.all(members.map(read))).flat();
 }
 
+/** Returns the validators' names, by the reason why they cannot vote. A removed node counts no votes, even if it runs. */
+function sortValidators(
+  log: DecisionLog,
+  running: readonly RunningNode[],
+): Record<'all' | 'removed' | 'stopped' | 'recovering', string[]> {
+  const validators = log.archive!.chain.electorate.map(({ teller: validator }) => ({
+    name: log.callNode(validator),
+    isMember: !isRemoved(log.authority, validator),
+    answer: running.find(({ id }) => id === log.ids.idOf(validator))?.answer,
+  }));
+  const namesOf = (matches: (one: (typeof validators)[number]) => boolean): string[] =>
+    validators.filter(matches).map(({ name }) => name);
+  return {
+    all: namesOf(() => true),
+    removed: namesOf(({ isMember }) => !isMember),
+    stopped: namesOf(({ isMember, answer }) => isMember && answer === undefined),
+    recovering: namesOf(({ isMember, answer }) => isMember && answer?.['isRecovering'] === true),
+  };
+}
+
 /** Says why the running nodes cannot count votes, or returns null if they can. */
 export function describeLostQuorum(log: DecisionLog, running: readonly RunningNode[]): string | null {
   const { chain } = log.archive!;
-  const validators = chain.electorate.map(({ teller: validator }) => ({
-    name: log.callNode(validator),
-    answer: running.find(({ id }) => id === log.ids.idOf(validator))?.answer,
-  }));
-  const absent = validators.filter(({ answer }) => answer === undefined);
-  const recovering = validators.filter(({ answer }) => answer?.['isRecovering'] === true);
-  if (canCountVotes(validators.length, validators.length - absent.length, recovering.length)) return null;
+  const { all, removed, stopped, recovering } = sortValidators(log, running);
+  if (canCountVotes(all.length, all.length - removed.length - stopped.length, recovering.length)) return null;
   const causes = [
-    ...absent.map(({ name }) => `${name} does not answer`),
-    ...recovering.map(({ name }) => `${name} has lost its state and waits for all others`),
+    ...removed.map((name) => `${name} has been removed`),
+    ...stopped.map((name) => `${name} does not answer`),
+    ...recovering.map((name) => `${name} has lost its state and waits for all others`),
   ];
   const needed =
-    validators.length === 1
-      ? 'the only validator'
-      : `${quorumOfChain(chain)} of ${validators.length} validators`;
+    all.length === 1 ? 'the only validator' : `${quorumOfChain(chain)} of ${all.length} validators`;
   return `that needs ${needed}, but ${causes.join(', and ')}`;
+}
+
+/** Says how validators that have lost their quorum can regain it. */
+export function adviseOnLostQuorum(log: DecisionLog, running: readonly RunningNode[]): string {
+  const { all, removed, stopped, recovering } = sortValidators(log, running);
+  const command = '`watershed appoint NODE --recover`';
+  if (!canCountVotes(all.length, all.length - removed.length, recovering.length))
+    return `Replace the removed ${removed.length === 1 ? 'validator' : 'validators'} with ${command}.`;
+  return `Start ${stopped.join(', ')}. If that is impossible, replace the lost validators with ${command}.`;
 }
 
 /** Warns if the cluster cannot add an entry to its log. `effect` is e.g. `your vote cannot be counted`. */
@@ -63,9 +87,7 @@ export async function warnIfStalled(context: TrustContext, effect: string): Prom
   if (members === null) return;
   const ids = new Set(log.archive!.chain.electorate.map(({ teller: validator }) => log.ids.idOf(validator)));
   const validators = members.filter(({ id, isAlive }) => isAlive && ids.has(id));
-  const cause = describeLostQuorum(log, await readLogs(context, validators));
-  if (cause !== null)
-    warn(
-      `${effect} now: ${cause}. Start the missing validators. If they are lost, replace them with \`watershed appoint NODE --recover\`.`,
-    );
+  const running = await readLogs(context, validators);
+  const cause = describeLostQuorum(log, running);
+  if (cause !== null) warn(`${effect} now: ${cause}. ${adviseOnLostQuorum(log, running)}`);
 }

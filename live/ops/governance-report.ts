@@ -1,5 +1,6 @@
 /** The open votes and governance warnings of a running node's cluster, for its status, log and metrics. */
 import { resolve } from 'node:path';
+import { canCountVotes } from '../../core/governance/consensus/quorum.ts';
 import { findFollowedLogs, findJoinedCouncil } from '../../core/governance/councils/following.ts';
 import { CHANGES, type ChangeName } from '../../core/governance/documents/changes.ts';
 import { sortedOpenDocuments, openDocumentsOf, type Archive } from '../../core/governance/log/archive.ts';
@@ -122,6 +123,9 @@ export function governanceWarningsOf(live: LiveNode): GovernanceWarning[] {
 
 function* checkAppointments(live: LiveNode, chain: Chain, rules: Rules): Generator<GovernanceWarning> {
   const free = listFreeNodes(rosterOf(live), chain);
+  const remaining = chain.electorate.filter((seat) => hasValidator(rules, seat));
+  // Validators record a plain appointment, so it needs their quorum.
+  const mustRecover = !canCountVotes(chain.electorate.length, remaining.length, 0);
   for (const seat of rules.seats.filter((one) => !hasValidator(rules, one))) {
     const operator = labelOf(live, seat.operator);
     const node = free.shift();
@@ -130,8 +134,10 @@ function* checkAppointments(live: LiveNode, chain: Chain, rules: Rules): Generat
       message: `No validator counts votes for ${operator}.`,
       remedy:
         node === undefined
-          ? `No running node is free for \`watershed appoint NODE\`, so add one. ${adviseInvitation(resolve(live.folder), live.board?.applications)}`
-          : `Ask ${operator} to run: watershed appoint ${shellWord(node.name)}`,
+          ? `No running node is free for \`watershed appoint NODE${mustRecover ? ' --recover' : ''}\`, so add one. ${adviseInvitation(resolve(live.folder), live.board?.applications)}`
+          : mustRecover
+            ? 'Too few validators remain to record an appointment, so the operators must run: watershed appoint NODE --recover'
+            : `Ask ${operator} to run: watershed appoint ${shellWord(node.name)}`,
     };
   }
 }

@@ -4,14 +4,15 @@ import { sendRequest } from '../../../live/base/http-client.ts';
 import { openIdentity } from '../../../live/base/identity.ts';
 import { statusOf } from '../../../live/host/status.ts';
 import { PeerAgent } from '../../../live/net/peer-tls.ts';
-import { admit, eventually, Hosts, must, peer, type Cluster, type Host } from '../hosts.ts';
+import { admit, cli, eventually, Hosts, must, peer, type Cluster, type Host } from '../hosts.ts';
 
 describe('a bridge that was removed by vote', function () {
   this.timeout(240_000);
   const hosts = new Hosts();
   let france: Cluster;
-  let paris: Host, lyon: Host, nice: Host, madrid: Host;
+  let paris: Host, lyon: Host, nice: Host, lille: Host, madrid: Host;
   let byAnn: string[];
+  let unpeeredRevocation: string;
   after(() => hosts.close());
 
   before(async () => {
@@ -20,8 +21,10 @@ describe('a bridge that was removed by vote', function () {
     nice = await hosts.init('nice', 'bridge');
     madrid = await hosts.init('madrid', 'gateway,index,bridge');
     france = await hosts.form('france', [paris, lyon, nice]);
-    await peer({ ...france, hosts: [lyon] }, await hosts.form('spain', [madrid]), '--import', 'all');
     byAnn = ['--key', france.keys[0], ...paris.gateway];
+    unpeeredRevocation = await revoke(lyon);
+    const spain = await hosts.form('spain', [madrid]);
+    await peer({ ...france, hosts: [lyon] }, spain, '--import', 'all', '--price', '1EUR');
     const charter = join(hosts.root, 'charter.json');
     await eventually('the charter', () => must('charter', charter, '--validator', 'paris', ...byAnn));
     await must('charter', charter, '--sign', ...byAnn);
@@ -49,14 +52,36 @@ describe('a bridge that was removed by vote', function () {
     return output;
   }
 
+  /** Returns the output of `trust revoke`, and restores the host's level. */
+  async function revoke({ name }: Host): Promise<string> {
+    const { output } = await eventually('revoking', () => must('trust', 'revoke', name, ...byAnn));
+    await eventually('attesting', () => must('trust', 'attest', name, '--level', 'verified', ...byAnn));
+    return output;
+  }
+
+  const expectDebts = (pattern: RegExp) =>
+    eventually('the debts', async () => {
+      expect((await must('ledger', 'settle', ...byAnn)).output).to.match(pattern);
+    });
+
   const expectNote = (pattern: RegExp) =>
     eventually('the note', async () => {
       const note = (await statusOf(paris.folder)).notes.find(({ code }) => code === 'bridge-removed');
       expect(note === undefined ? '' : `${note.message} ${note.remedy}`).to.match(pattern);
     });
 
+  it('is proposed for removal by `trust revoke` only if the cluster has a partner', async () => {
+    expect(unpeeredRevocation)
+      .to.contain('is revoked')
+      .and.not.match(/peered|--remove-node/);
+    await eventually('the warning', async () => {
+      expect(await revoke(lyon)).to.match(/only lowers .* expense.* --remove-node france\/lyon/);
+    });
+  });
+
   it('loses access to the partner before operators sign a new record, if another bridge remains', async () => {
     await eventually('the sessions', () => isAccepted(lyon));
+    await expectDebts(/^(?!.*incomplete)/s);
     await remove(lyon);
     await eventually('the partner refuses it', async () => !(await isAccepted(lyon)));
     expect(await isAccepted(nice)).to.equal(true);
@@ -72,8 +97,33 @@ describe('a bridge that was removed by vote', function () {
     await expectNote(/spain may still accept a removed bridge/);
     expect(await isAccepted(nice)).to.equal(true);
 
-    await admit(france, await hosts.init('lille', 'bridge'));
+    lille = await hosts.init('lille', 'gateway,index,bridge');
+    await admit(france, lille);
     await eventually('the partner refuses it', async () => !(await isAccepted(nice)));
     await expectNote(/^$/);
+  });
+
+  it('makes `ledger settle` warn that the figures omit its records', async () => {
+    await expectDebts(/may be incomplete: .*removed.*\(france\/lyon, france\/nice\).* not paid/);
+    const { out } = await eventually('the debts', () => must('ledger', 'settle', '--json', ...byAnn));
+    expect(JSON.parse(out).incomplete).to.contain('france/nice');
+  });
+
+  it('status and `appoint` advise only a recovery after the only validator is removed too', async () => {
+    const atLille = ['--key', france.keys[0], ...lille.gateway];
+    await eventually('proposing', () =>
+      must('propose', 'Last', '--remove-node', 'paris', '--yes', ...atLille),
+    );
+    await eventually('voting', () => must('vote', 'Last', 'yes', '--yes', ...atLille));
+    const status = await eventually('the status', async () => {
+      const { output } = await cli('node', 'status', lille.folder);
+      expect(output).to.contain('No validator counts votes');
+      return output.replaceAll(/\s+/g, ' ');
+    });
+    expect(status).to.match(/watershed appoint \S+ --recover/);
+    expect(status).not.to.match(/watershed appoint \S+(?!\S| --recover)/);
+    const { output } = await eventually('appointing', () => must('appoint', 'lille', ...atLille));
+    expect(output).to.match(/has been removed\. Replace .* --recover/);
+    expect(output).not.to.contain('Start');
   });
 });
