@@ -370,7 +370,7 @@ function gatewayOf(url: string, answer: Uint8Array): Gateway | null {
   }
 }
 
-function refusalOf({ name }: Pick<Gateway, 'name'>, answer: Uint8Array): GatewayRefused {
+export function refusalOf({ name }: Pick<Gateway, 'name'>, answer: Uint8Array): GatewayRefused {
   let fields: Record<string, unknown> = {};
   try {
     fields = fieldsOf(JSON.parse(Buffer.from(answer).toString('utf8')), 'answer');
@@ -384,7 +384,14 @@ function refusalOf({ name }: Pick<Gateway, 'name'>, answer: Uint8Array): Gateway
     definite: fields['definite'] === true,
     retryable: fields['retryable'] !== false,
     retryAfterMs: Number(fields['retryAfterMs'] ?? 0),
-    detail: fields['detail'] === '' ? `${name}: ${String(fields['code'])}` : explain(reason),
+    detail: fields['detail'] === '' ? describeBareCode(name, String(fields['code'])) : explain(reason),
     ...reasonField(reason),
   });
+}
+
+/** Describes a refusal for which the gateway gave no reason. */
+function describeBareCode(gateway: string, code: string): string {
+  return code === 'CLUSTER_UNREACHABLE'
+    ? `${gateway} cannot reach the cluster that offers the model. Try another gateway, or ask an operator to run \`watershed node status\` on this one`
+    : `${gateway}: ${code}`;
 }
