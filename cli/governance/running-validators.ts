@@ -62,7 +62,7 @@ export function describeLostQuorum(log: DecisionLog, running: readonly RunningNo
 }
 
 /** Says how validators that have lost their quorum can regain it. */
-export function adviseOnLostQuorum(log: DecisionLog, running: readonly RunningNode[]): string {
+function adviseOnLostQuorum(log: DecisionLog, running: readonly RunningNode[]): string {
   const { all, removed, stopped, recovering } = sortValidators(log, running);
   const command = '`watershed appoint NODE --recover`';
   if (!canCountVotes(all.length, all.length - removed.length, recovering.length))
