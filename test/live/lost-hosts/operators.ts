@@ -79,8 +79,8 @@ export class Operators {
   private chooseKeys(text: string, verb: string): string[] {
     const { keys } = this.pilot.cluster;
     if (text.includes('Every operator runs')) return keys;
-    // Two votes decide in all these pilots, and a third may come after the count.
-    if (verb === 'vote') return keys.slice(0, 2);
+    // Two operators decide in all these pilots, and a third vote may come after the count.
+    if (verb === 'vote' || text.includes('Have the operators run')) return keys.slice(0, 2);
     return [keys[Number(/Ask operator (\d)/.exec(text)?.[1] ?? 1) - 1]];
   }
 
