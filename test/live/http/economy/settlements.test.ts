@@ -22,11 +22,15 @@ describe('settlement of debts between clusters (R2-9)', () => {
   // Skip authentication, and treat every request as signed by `person`.
   const door = { admitPerson: () => ({ person: trade.rig.peer(person) }) };
   const app = express();
-  routeSettlements(
-    app,
-    { driver: { node: trade.rig.node('spain-1') }, config: { name: 'spain-1' } } as never,
-    door as never,
-  );
+  const node = trade.rig.node('spain-1');
+  const live = {
+    driver: { node },
+    config: { name: 'spain-1' },
+    ids: node.pure,
+    names: new Map(),
+    departed: new Set(),
+  };
+  routeSettlements(app, live as never, door as never);
   const server = createServer(app);
 
   before(async () => {
