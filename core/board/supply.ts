@@ -5,6 +5,7 @@ import type { Node } from '../feature/node.ts';
 import type { Peer } from '../kernel/peers.ts';
 import type { Certificate, Seed } from '../schema/admission-documents.ts';
 import type { NodeConfig } from '../schema/config.ts';
+import { compareVersions } from '../schema/manifest.ts';
 import { grantsOf } from './batches.ts';
 import type { Board } from './board.ts';
 import { relationsOf } from './relations.ts';
@@ -110,7 +111,22 @@ export function suppliedDocumentsOf(board: Board, given: NodeConfig): SuppliedDo
     keyHosts: admittedAs(HOST_TYPES),
     gateways: admittedAs(['gateway']),
     podHosts: admittedAs(['pod-host']),
+    formerBridges: formerBridgesOf(board),
   };
+}
+
+/** Returns the bridges that only earlier records list, each with the date of the record that dropped it. */
+function formerBridgesOf({ complete }: Board): SuppliedDocuments['formerBridges'] {
+  const records = complete
+    .flatMap(({ terms: { record, fromWallUs } }) => (record === null ? [] : [{ ...record, fromWallUs }]))
+    .sort((left, right) => compareVersions(left.version, right.version));
+  const dropped = new Map<Peer, number>();
+  records.forEach(({ bridges, fromWallUs }, i) => {
+    for (const { peer } of records[i - 1]?.bridges ?? []) dropped.set(peer, fromWallUs);
+    for (const { peer } of bridges) dropped.delete(peer);
+  });
+  const former = [...dropped].map(([bridge, untilWallUs]) => ({ bridge, untilWallUs }));
+  return former.length === 0 ? null : former.slice(-MAX_ADMITTED);
 }
 
 /** Returns each node's name. If an earlier member has the same name, an id prefix is appended. */

@@ -44,6 +44,8 @@ const departed = trailingField(list(peer, 2 * MAX_ADMITTED));
 const keyHosts = trailingField(list(peer, MAX_ADMITTED));
 const gateways = trailingField(list(peer, MAX_ADMITTED));
 const podHosts = trailingField(list(peer, MAX_ADMITTED));
+/** The bridges that earlier records of this cluster listed, each with the date of the record that dropped it. */
+const formerBridges = trailingField(list(record({ bridge: peer, untilWallUs: integer }), MAX_ADMITTED));
 const savedShape = record({ admitted, departed });
 
 /** Values that override the configuration fields of the same names. */
@@ -61,6 +63,7 @@ const stateShape = record({
   keyHosts,
   gateways,
   podHosts,
+  formerBridges,
 });
 type State = Of<typeof stateShape>;
 
@@ -75,6 +78,7 @@ const documentsBody = record({
   keyHosts,
   gateways,
   podHosts,
+  formerBridges,
 });
 export type SuppliedDocuments = Of<typeof documentsBody>;
 
@@ -103,7 +107,14 @@ export const documents: Feature<State, Of<typeof savedShape>> = {
   ],
   // The admission list is persisted, so that the node rejects backdated certificates even just after a restart.
   onRestored: (step, _, saved) =>
-    void (step.state = { ...saved, overrides: null, keyHosts: null, gateways: null, podHosts: null }),
+    void (step.state = {
+      ...saved,
+      overrides: null,
+      keyHosts: null,
+      gateways: null,
+      podHosts: null,
+      formerBridges: null,
+    }),
   configure: (state, { genesis }) => ({
     ...state.overrides,
     genesis: withRecordedAdmissions(genesis, state.admitted),
@@ -112,6 +123,7 @@ export const documents: Feature<State, Of<typeof savedShape>> = {
     departed: state.departed ?? [],
     keyHosts: state.keyHosts ?? [],
     podHosts: state.podHosts ?? [],
+    formerBridges: state.formerBridges ?? [],
     ...(state.gateways && { gateways: state.gateways }),
   }),
 };
@@ -126,6 +138,7 @@ function onDocuments(step: Step<State>, body: SuppliedDocuments): void {
     keyHosts: body.keyHosts ?? null,
     gateways: body.gateways ?? null,
     podHosts: body.podHosts ?? null,
+    formerBridges: body.formerBridges ?? null,
   };
   step.keep('admitted', saved);
   if (isAdmitted(node.pure, node.config.genesis, certificate, node.self, now)) {

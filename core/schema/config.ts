@@ -130,6 +130,8 @@ export interface NodeConfig {
   readonly keyHosts?: readonly Peer[];
   /** The admitted pod hosts on the cluster's board. Empty without a board. */
   readonly podHosts?: readonly Peer[];
+  /** The bridges that the cluster's record has dropped, and when. Empty without a board. */
+  readonly formerBridges?: readonly { readonly bridge: Peer; readonly untilWallUs: number }[];
   /** The admissions on the cluster's board. */
   readonly admitted?: readonly { readonly subject: Peer; readonly untilWallUs: number }[];
   /** The admitted gateways on the cluster's board, whether or not they run. */

@@ -17,7 +17,7 @@ import {
   expiredBeforeUs,
   MAX_BATCH,
   nameOfBatch,
-  rankBridges,
+  replicasOf,
   type Batch,
   type Entry,
   type AccountState,
@@ -152,10 +152,7 @@ export function planCopy(held: AccountState, name: string, to: Peer): void {
 
 /** Returns the other bridges of this cluster that must replicate every entry. */
 function keepersOf(step: SettlementStep, { account }: AccountState): readonly Peer[] {
-  const { node } = step;
-  return rankBridges(step, account, node.bridge!.agreements.own)
-    .slice(0, 2)
-    .filter((bridge) => bridge !== node.self);
+  return replicasOf(step, account).filter((bridge) => bridge !== step.node.self);
 }
 
 /** Stores a batch and returns the write id. */
@@ -235,8 +232,7 @@ export function onEntriesSync(
   { account, kept }: EntriesSync,
   from: Peer,
 ): void {
-  const place = rankBridges(step, account, step.node.bridge!.agreements.own).indexOf(from);
-  if (place < 0 || place > 1) return;
+  if (!replicasOf(step, account).includes(from)) return;
   const counts = new Map(kept.map(({ name, count }) => [name, count]));
   const lacks = [...held.batches].filter(([name, { length }]) => (counts.get(name) ?? 0) < length);
   for (const name of lacks.map(([one]) => one).sort(compareTexts)) planCopy(held, name, from);

@@ -4,7 +4,7 @@ import type { Genesis } from '../../schema/admission-documents.ts';
 import { termsOf } from '../../trust/genesis.ts';
 import { nameOf } from '../ledger/names.ts';
 import type { Account, Remittance, Statement } from '../ledger/settlement-documents.ts';
-import type { SettlementStep } from './state.ts';
+import type { AccountState, SettlementStep } from './state.ts';
 import { isOperatorInOffice } from '../../trust/authority.ts';
 import { because, type Reason } from '../../wording/reason.ts';
 
@@ -51,22 +51,26 @@ export function mayRead(step: SettlementStep, account: Account, peer: Peer): boo
 }
 
 /**
- * Returns true if bridges of both clusters signed a statement. An old statement's signer may no longer be a bridge, so
- * that membership check is skipped when the sender is a bridge of this cluster.
+ * Returns true if bridges of both clusters signed a statement. `from` must be a bridge of either. It vouches for its own
+ * cluster's signer, who may have been replaced since. Only this cluster's signature makes a partner's claim a debt.
  */
-export function isSignedByBoth(step: SettlementStep, statement: Statement, from: Peer): boolean {
+export function isSignedByBoth(
+  step: SettlementStep,
+  held: AccountState,
+  statement: Statement,
+  from: Peer,
+): boolean {
   const { node } = step;
-  const { left, right, signatures } = statement;
+  const { signatures } = statement;
   const name = nameOf(node.pure, 'statement', statement);
-  const isOwn = isOwnBridge(step, from);
-  return (
-    signatures.length === 2 &&
-    signatures.every(
-      ({ bridge, signature }, i) =>
-        (isOwn || isBridgeOf(node, i === 0 ? left : right, bridge)) &&
-        node.pure.verify(bridge, name, signature),
-    )
-  );
+  if (signatures.length < 2 || !signatures.every((one) => node.pure.verify(one.bridge, name, one.signature)))
+    return false;
+  const { bridge } = signatures[node.bridge!.agreements.own === held.account.left ? 0 : 1];
+  if (isOwnBridge(step, from) || isOwnBridge(step, bridge)) return true;
+  // A former bridge's key may be stolen, so it cannot sign for a later period, or change the chain behind one.
+  const wallUs = Math.max(statement.wallUs, held.statements.at(-1)?.wallUs ?? 0);
+  const { formerBridges = [] } = node.config;
+  return formerBridges.some((former) => former.bridge === bridge && wallUs <= former.untilWallUs);
 }
 
 /** Validates a remittance. Returns the error, or null. */

@@ -216,7 +216,7 @@ export function onStatement(
   else if (number > count) {
     if (number === count + 1 && signatures.length < 2 && !isBetweenSigners(step, held, statement, from))
       return;
-    const lastNumber = isSignedByBoth(step, statement, from) ? number : 0;
+    const lastNumber = isSignedByBoth(step, held, statement, from) ? number : 0;
     read(step, held, from, { number: count + 1, lastNumber });
   } else if (name < lastName) read(step, held, from, { number: count });
 }
@@ -245,7 +245,7 @@ function verifyStatement(
   // Accept an old statement without its items: bridges discard those, and the matching entries have expired.
   const isReported =
     matchesItems(step, statement, pages) || (pages.length === 0 && number <= lastNumber - PERIODS);
-  if (!isReported || !isSignedByBoth(step, statement, from)) return;
+  if (!isReported || !isSignedByBoth(step, held, statement, from)) return;
   const isBetter = number === statements.length && name < lastName;
   if (isBetter || (isNext && previous === lastName)) adoptStatement(step, held, statement, pages);
   else if (isNext && statements.length > 0) {

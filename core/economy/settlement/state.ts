@@ -200,8 +200,15 @@ export function hashItems({ node }: SettlementStep, pages: readonly (readonly St
   return before;
 }
 
-/** Ranks a cluster's bridges for an account. The first is the signer, and the first two replicate all entries. */
-export function rankBridges({ node }: SettlementStep, { left, right }: Account, cluster: string): Peer[] {
+/** Number of a cluster's bridges that receive every entry of an account. The others store only their own. */
+const REPLICAS = 2;
+
+/** Ranks a cluster's bridges for an account. The first is the signer. */
+export function rankBridges(
+  { node }: Pick<SettlementStep, 'node'>,
+  { left, right }: Account,
+  cluster: string,
+): Peer[] {
   const { directory } = node.bridge!;
   const bridges = directory.entries.get(cluster)?.record.bridges ?? [];
   if (bridges.length === 1) return [bridges[0].peer];
@@ -212,6 +219,11 @@ export function rankBridges({ node }: SettlementStep, { left, right }: Account, 
     .map(({ bridge }) => bridge);
 }
 const placeShape = record({ left: documentId, right: documentId, bridge: peer });
+
+/** Returns the bridges of this cluster that receive every entry of an account. */
+export function replicasOf(step: Pick<SettlementStep, 'node'>, account: Account): Peer[] {
+  return rankBridges(step, account, step.node.bridge!.agreements.own).slice(0, REPLICAS);
+}
 
 /** Returns true for a bridge that this cluster has removed. The record lists it until operators sign a new one. */
 export function isRemovedBridge({ node }: SettlementStep, bridge: Peer): boolean {

@@ -1,24 +1,17 @@
 /** Finds the reasons why a bridge may lack some of its cluster's records of usage between clusters (R2-10). */
-import { accountsOf, rankBridges, type SettlementStep } from '../../../core/economy/settlement/state.ts';
+import { accountsOf, replicasOf } from '../../../core/economy/settlement/state.ts';
 import { isRemoved } from '../../../core/trust/genesis.ts';
 import type { LiveNode } from '../../node/live-node.ts';
 import { rosterOf } from '../../node/roster.ts';
-
-/** Number of a cluster's bridges that receive every record of an account. The others store only their own. */
-const REPLICAS = 2;
 
 /** Returns null if no reason is known. The node must be a bridge. */
 export function describeRecordGaps(live: LiveNode): string | null {
   const { node } = live.driver;
   const accounts = node.features.settlement === null ? [] : accountsOf(node.features.settlement);
-  const { own, held } = node.bridge!.agreements;
+  const { held } = node.bridge!.agreements;
   // A new bridge has no account until it carries a priced request, so the peerings count too.
   if (accounts.length === 0 && [...held.values()].every(({ peering }) => !peering.price)) return null;
-  // The ranking reads only the node.
-  const step: Pick<SettlementStep, 'node'> = { node };
-  const isReplica = accounts.every(
-    ({ account }) => rankBridges(step as SettlementStep, account, own).indexOf(node.self) < REPLICAS,
-  );
+  const isReplica = accounts.every(({ account }) => replicasOf({ node }, account).includes(node.self));
   const absent = listAbsentBridges(live);
   const gaps = [
     ...(absent.length === 0

@@ -32,6 +32,7 @@ export function supplyDocuments(world: World, machine: Machine, registrar: Regis
     keyHosts: null,
     podHosts: null,
     gateways: null,
+    formerBridges: null,
     partners: [...latest.keys()].flatMap(
       (name) => givenTo(machines.find(({ spec }) => spec.cluster === name)!).record ?? [],
     ),

@@ -1,3 +1,4 @@
+import { DOCUMENTS } from '../../../../core/documents/documents.ts';
 import { debtOf } from '../../../../core/economy/settlement/arrears.ts';
 import {
   REMITTANCE,
@@ -15,7 +16,7 @@ import {
 import type { Parameters } from '../../../../core/schema/parameters.ts';
 import { PEERING } from '../../../../core/schema/kinds.ts';
 import { peeringHash, revocationHash } from '../../../../core/peering/peering.ts';
-import { peeringFor, recordsFor, signByOperators } from '../../../support/agreements.ts';
+import { peeringFor, recordFor, recordsFor, signByOperators } from '../../../support/agreements.ts';
 import { envelopeOf, Rig, SECOND_US, type NodeSpec } from '../../../support/rig.ts';
 import { inEnglish } from '../../../support/reasons.ts';
 
@@ -117,6 +118,31 @@ export class TradingClusters {
     this.rig.station(node).disk.clear();
     this.rig.boot(node);
     this.rig.pump();
+  }
+
+  /** Gives all bridges a new record of the cluster, which lists only `kept`. */
+  keepOnly(cluster: string, kept: string, { isRemembered = true } = {}): void {
+    const { rig, specs } = this;
+    const bridges = specs.filter(({ types }) => types.includes('bridge'));
+    const dropped = bridges.find((spec) => spec.cluster === cluster && spec.name !== kept)!;
+    const remaining = specs.filter((spec) => spec !== dropped);
+    const recordOf = (name: string) =>
+      recordFor(rig.cast, remaining, name, { version: { epoch: 1, version: name === cluster ? 2 : 1 } });
+    const former = { bridge: rig.peer(dropped.name), untilWallUs: rig.nowUs + rig.wallOffsetUs };
+    for (const spec of bridges.filter((one) => one !== dropped)) {
+      const { attestations, seeds, models, peerings } = rig.node(spec.name).given;
+      const body = {
+        admitted: [],
+        certificate: null,
+        departed: null,
+        overrides: { attestations, seeds, models, peerings, record: recordOf(spec.cluster) },
+        partners: this.clusters.filter((name) => name !== spec.cluster).map(recordOf),
+        formerBridges: spec.cluster === cluster && isRemembered ? [former] : null,
+      };
+      const owner = rig.peer(`operator 1 of ${spec.cluster}`);
+      rig.deliver(envelopeOf(DOCUMENTS, owner, rig.peer(spec.name), body, { n: ++this.n }));
+    }
+    rig.pump();
   }
 
   /** Delivers a repriced peering, revoked if `isOver`, to all bridges of both clusters. */

@@ -1,0 +1,109 @@
+import { expect } from 'chai';
+import { nameOf } from '../../../../core/economy/ledger/names.ts';
+import { hashItems, PERIODS } from '../../../../core/economy/settlement/state.ts';
+import { REQUEST_MICROS, TradingClusters } from './trading-clusters.ts';
+
+describe('statements of a bridge that the cluster record has dropped', () => {
+  for (const [cluster, partner] of [
+    ['france', 'spain'],
+    ['spain', 'france'],
+  ] as const)
+    describe(`in ${cluster}`, () => {
+      let trade: TradingClusters;
+      let signer: string;
+      let heir: string;
+
+      const tradeFor = (months: number, gateway: string): void => {
+        for (let month = 0; month < months; month++) {
+          trade.serve(cluster, partner, 1, gateway);
+          trade.months(1);
+        }
+      };
+      const requestsOwedAt = (node: string, other: string): number =>
+        Math.abs(trade.owedTo(node, other)) / REQUEST_MICROS;
+
+      beforeEach(() => {
+        trade = new TradingClusters(['france', 'spain']);
+        trade.months(0.2);
+        [signer, heir] = trade.bridgesOf(cluster, partner) as [string, string];
+      });
+
+      it('are recovered from the partner after all copies are lost, and settlement continues', () => {
+        tradeFor(PERIODS + 2, heir);
+        trade.rig.crash(signer);
+        trade.wipe(heir);
+        trade.keepOnly(cluster, heir);
+        trade.months(1);
+        tradeFor(2, heir);
+        expect(requestsOwedAt(heir, partner)).to.equal(PERIODS + 4);
+        expect(trade.statements(heir, partner)).to.deep.equal(trade.statements(`${partner}-1`, cluster));
+      });
+
+      it('are recovered by a partner that has lost all copies', () => {
+        tradeFor(2, heir);
+        trade.rig.crash(signer);
+        for (const name of [`${partner}-1`, `${partner}-2`]) trade.rig.crash(name);
+        for (const name of [`${partner}-1`, `${partner}-2`]) {
+          trade.rig.station(name).disk.clear();
+          trade.rig.boot(name);
+        }
+        trade.keepOnly(cluster, heir);
+        trade.months(1);
+        tradeFor(1, heir);
+        expect(requestsOwedAt(`${partner}-1`, cluster)).to.equal(3);
+      });
+
+      it('R2-4: are refused if the signer is not known as a former bridge', () => {
+        tradeFor(2, heir);
+        trade.rig.crash(signer);
+        trade.wipe(heir);
+        trade.keepOnly(cluster, heir, { isRemembered: false });
+        trade.months(1);
+        expect(trade.statements(heir, partner)).to.deep.equal([]);
+      });
+
+      /** Makes the partner's bridges announce a further statement, signed with the dropped bridge's key. */
+      const forge = (dateOf: (statements: readonly { wallUs: number }[]) => number): void => {
+        const { cast } = trade.rig;
+        for (const name of [`${partner}-1`, `${partner}-2`]) {
+          const held = trade.held(name, cluster)!;
+          const items = [{ id: 'invented', isLeft: true, micros: 9 * REQUEST_MICROS }];
+          const terms = {
+            ...held.account,
+            number: held.statements.length + 1,
+            previous: nameOf(cast, 'statement', held.statements.at(-1)!),
+            wallUs: dateOf(held.statements),
+            leftMicros: items[0]!.micros,
+            rightMicros: 0,
+            count: 1,
+            items: hashItems({ node: trade.rig.node(name) } as never, [items]),
+          };
+          const signatures = held.statements[0]!.signatures.map(({ bridge }) => ({
+            bridge,
+            signature: cast.sign(bridge, nameOf(cast, 'statement', terms)),
+          }));
+          held.statements = [...held.statements, { ...terms, signatures }];
+          held.settled.set(terms.number, [items]);
+        }
+        trade.months(1);
+      };
+
+      it('R2-4: are refused if they are dated after the record', () => {
+        tradeFor(1, heir);
+        trade.rig.crash(signer);
+        trade.keepOnly(cluster, heir);
+        forge(() => trade.rig.nowUs + trade.rig.wallOffsetUs + 1);
+        expect(trade.statements(heir, partner)).to.have.length(1);
+      });
+
+      it('R2-4: are refused at any date once a later period is settled', () => {
+        tradeFor(1, heir);
+        trade.rig.crash(signer);
+        trade.keepOnly(cluster, heir);
+        trade.months(1);
+        tradeFor(1, heir);
+        forge(([first]) => first!.wallUs);
+        expect(trade.statements(heir, partner)).to.have.length(2);
+      });
+    });
+});
