@@ -1,14 +1,13 @@
 /** Writes the reports that a bridge sends to the bridges of other clusters. */
 import type { Node } from '../feature/node.ts';
 import { CLUSTER } from '../governance/documents/documents.ts';
-import { documentsIn, type Archive } from '../governance/log/archive.ts';
-import { documentJson } from '../governance/log/exported-log.ts';
+import { openDocumentsOf, type Archive } from '../governance/log/archive.ts';
 import { memoryOf } from '../models/registry.ts';
 import { doesExport, sideOf } from '../peering/peering.ts';
-import { genesisShape } from '../schema/admission-documents.ts';
 import type { Board } from './board.ts';
 import { relationsOf } from './relations.ts';
-import { hashOf, jsonOf, reportTermsShape, type Report, type ReportTerms, type Signer } from './shapes.ts';
+import { writeLog } from './reported-log.ts';
+import { hashOf, reportTermsShape, type Report, type ReportTerms, type Signer } from './shapes.ts';
 import { memberCardsOf, nodeNamesOf } from './supply.ts';
 
 /** An unchanged report is signed again after this time, in case a bridge with a faster clock has superseded it. */
@@ -25,12 +24,13 @@ export class ReportWriter {
   write(board: Board, node: Node, partner: string, signer: Signer): Report {
     const undated = termsFor(board, node, partner);
     const archive = archiveOf(node);
-    const contents = `${hashOf('report', reportTermsShape, undated, board.ids)} ${archive?.chain.head}`;
+    const log = archive === null ? '' : `${archive.chain.head} ${countResolutions(archive)}`;
+    const contents = `${hashOf('report', reportTermsShape, undated, board.ids)} ${log}`;
     const last = this.issued.get(partner);
     if (last?.contents === contents && last.report.issuedWallUs >= board.wallUs - REISSUE_US)
       return last.report;
     const issuedWallUs = Math.max(board.wallUs, (last?.report.issuedWallUs ?? 0) + 1);
-    const decisions = archive === null ? '' : writeDecisions(node, archive);
+    const decisions = archive === null ? '' : writeLog(node.pure, node.given.genesis, archive);
     const report = signReport({ ...undated, decisions, issuedWallUs }, signer);
     this.issued.set(partner, { contents, report });
     return report;
@@ -59,19 +59,13 @@ function termsFor(board: Board, node: Node, genesis: string): ReportTerms {
   };
 }
 
-/** Returns the decision log for a partner, but only if it has changed the operators or removed a node. */
+/** Returns the decision log for a partner, but only if it has changed the operators, removed a node or settled a fork. */
 function archiveOf({ config, given, features }: Node): Archive | null {
-  return config.genesis === given.genesis ? null : features.governance!.scopes.get(CLUSTER)!.archive;
+  const archive = features.governance?.scopes.get(CLUSTER)?.archive;
+  if (archive === undefined) return null;
+  return config.genesis !== given.genesis || countResolutions(archive) > 0 ? archive : null;
 }
 
-function writeDecisions({ given, pure }: Node, archive: Archive): string {
-  const documents = documentsIn(archive, 0, 1 + archive.decisions.length).map((one) =>
-    documentJson(one, pure),
-  );
-  return JSON.stringify({
-    format: 1,
-    genesis: jsonOf(genesisShape, given.genesis, pure),
-    names: {},
-    documents,
-  });
+function countResolutions(archive: Archive): number {
+  return openDocumentsOf(archive, 'resolution').length;
 }

@@ -3,12 +3,12 @@ import { MAX_PARTNERS } from '../documents/documents.ts';
 import { clusterRecordHash } from '../peering/cluster-record.ts';
 import { peeringHash, revocationHash } from '../peering/peering.ts';
 import type { Pure } from '../kernel/peers.ts';
-import { genesisShape, type Genesis, type OperatorSignature } from '../schema/admission-documents.ts';
+import type { Genesis, OperatorSignature } from '../schema/admission-documents.ts';
 import type { PeeringTerms } from '../schema/border-documents.ts';
 import { compareVersions } from '../schema/manifest.ts';
 import { findGenesisError, genesisHash, isRemoved, presentSinceWallUs } from '../trust/genesis.ts';
 import { countSigners } from '../trust/signatures.ts';
-import { fieldsOf, JsonError, fromJson } from '../kernel/json-shape.ts';
+import { rankBranch, readLog } from './reported-log.ts';
 import {
   ClusterError,
   hashOf,
@@ -18,10 +18,7 @@ import {
   type Partner,
   type Report,
 } from './shapes.ts';
-import { readDocument, verifyLog, type VerifiedLog } from '../governance/log/exported-log.ts';
 import { because, explain, type Reason } from '../wording/reason.ts';
-import type { Archive } from '../governance/log/archive.ts';
-import { isContinuation, mayContest } from '../governance/log/continuation.ts';
 
 /** The cluster that receives a report. */
 interface Receiver {
@@ -57,22 +54,29 @@ export function mergeReport(receiver: Receiver, report: Report): Partner {
   if (!ids.verify(bridge, hashOf('report', reportTermsShape, report, ids), report.signature))
     refuse(because('invalid-signature'));
   const { authority, archive } = readLog(report, receiver) ?? refuse(because('report-log-invalid'));
-  if (held !== undefined && isRewritten(archive, held.report, receiver))
-    refuse(because('signers-out-of-office'));
+  const isOtherLog = held !== undefined && held.report.decisions !== report.decisions;
+  const known = isOtherLog ? (readLog(held.report, receiver)?.archive ?? null) : null;
+  const branch = rankBranch(archive, known, receiver);
+  if (branch === 'rewritten') refuse(because('signers-out-of-office'));
+  if (branch === 'discarded') refuse(because('report-of-discarded-branch'));
   const sinceWallUs = presentSinceWallUs(authority);
   const recordHash = clusterRecordHash(ids, record);
   const isKnown = held !== undefined && recordHash === clusterRecordHash(ids, held.report.record);
-  // The removal of the stored report's bridge wins over any date, because that bridge could keep postdating its reports.
-  const isStoredVoid = isKnown && isRemoved(authority, held.report.bridge);
-  // A later operator term wins over any version number, because former operators could have inflated the version.
-  if (isOld && !isStoredVoid && sinceWallUs <= held.sinceWallUs) return held;
-  if (sinceWallUs < (held?.sinceWallUs ?? 0)) refuse(because('report-outdated'));
+  // The operators and removals of a discarded branch no longer count.
+  const earlier = branch === 'chosen' ? undefined : held;
+  if (earlier !== undefined) {
+    // The removal of the stored report's bridge wins over any date, because that bridge could keep postdating its reports.
+    const isStoredVoid = isKnown && isRemoved(authority, earlier.report.bridge);
+    // A later operator term wins over any version number, because former operators could have inflated the version.
+    if (isOld && !isStoredVoid && sinceWallUs <= earlier.sinceWallUs) return earlier;
+    if (sinceWallUs < earlier.sinceWallUs) refuse(because('report-outdated'));
+  }
   const isSigned = (hash: string, signatures: readonly OperatorSignature[]): boolean =>
     countSigners(ids, authority, hash, signatures) >= authority.threshold;
   if (!isKnown && !isSigned(recordHash, record.signatures)) refuse(because('report-record-unsigned'));
   const removed = record.bridges.map(({ peer }) => peer).filter((peer) => isRemoved(authority, peer));
   // A removed bridge could omit the decision that removed it.
-  const isBanned = removed.includes(bridge) || (isKnown && held.removed.includes(bridge));
+  const isBanned = removed.includes(bridge) || (isKnown && earlier?.removed.includes(bridge));
   if (!record.bridges.some(({ peer }) => peer === bridge) || isBanned)
     refuse(because('report-not-from-bridge'));
 
@@ -122,31 +126,4 @@ function isParty({ left, right }: PeeringTerms, hash: string, { cluster }: Genes
 /** Returns a partner's current operators, or null if the report's decision log is invalid or belongs to another cluster. */
 export function authorityOf(report: Report, receiver: Receiver): Genesis | null {
   return readLog(report, receiver)?.authority ?? null;
-}
-
-/** Returns true if former operators have continued the partner's log from one of its old entries (R8.2-12). */
-function isRewritten(archive: Archive | null, held: Report, receiver: Receiver): boolean {
-  if (!archive?.decisions.some(({ entry }) => isContinuation(entry))) return false;
-  const known = readLog(held, receiver)?.archive?.chain;
-  if (known === undefined) return false;
-  const rival = archive.decisions
-    .slice(0, known.height)
-    .find(({ entry }) => archive.chain.names[entry.height] !== known.names[entry.height]);
-  return rival !== undefined && !mayContest(known, rival.entry, receiver.wallUs);
-}
-
-function readLog({ decisions, record }: Report, { ids, wallUs }: Receiver): VerifiedLog | null {
-  if (decisions === '') return { archive: null, faults: [], authority: record.genesis };
-  try {
-    const { format, genesis, documents } = fieldsOf(JSON.parse(decisions), 'decisions');
-    const isSame =
-      genesisHash(ids, fromJson(genesisShape, genesis, ids, 'genesis')) === genesisHash(ids, record.genesis);
-    if (format !== 1 || !isSame || !Array.isArray(documents)) return null;
-    const read = documents.map((one) => readDocument(one, ids, 'documents'));
-    const log = verifyLog(ids, record.genesis, read, wallUs);
-    return log.faults.length === 0 ? log : null;
-  } catch (error) {
-    if (error instanceof JsonError || error instanceof SyntaxError) return null;
-    throw error;
-  }
 }

@@ -3,7 +3,6 @@ import { clusterArchiveOf } from '../../core/governance/state.ts';
 import { certificateOf } from '../../core/membership/affiliation.ts';
 import { isRemoved, presentSinceWallUs } from '../../core/trust/genesis.ts';
 import { isRenewal } from '../base/peerings.ts';
-import { holdsDiscardedTerm } from '../invariants/fault-model/discarded-terms.ts';
 import type { Replica } from '../people/boards/replica.ts';
 import type { Machine } from '../world/machine.ts';
 import type { World } from '../world/world.ts';
@@ -19,10 +18,6 @@ export function unmetByBoards(world: World, machines: readonly Machine[]): strin
   const bridged = new Set(
     members.filter(({ machine }) => machine.node.bridge !== null).map(({ machine }) => machine.spec.cluster),
   );
-  const membersOf = (cluster: string): Replica[] =>
-    members.filter(({ machine }) => machine.spec.cluster === cluster);
-  const refusesReports = (receiver: string, sender: string): boolean =>
-    membersOf(receiver).some((one) => holdsDiscardedTerm(world, one, membersOf(sender)));
   return wanted.flatMap((replica) => {
     const { spec, cluster } = replica.machine;
     const others = members.filter(({ machine }) => machine.cluster === cluster);
@@ -30,7 +25,7 @@ export function unmetByBoards(world: World, machines: readonly Machine[]): strin
       return [
         ...missingItems(world, replica, others),
         ...wrongDrafts(world, replica, others),
-        ...missingPeerings(world, replica.machine, bridged, refusesReports),
+        ...missingPeerings(world, replica.machine, bridged),
       ];
     const isDue =
       spec.isAdmitted !== false &&
@@ -134,22 +129,16 @@ function missingPeerings(
   { peerings, nowUs }: World,
   { node, spec }: Machine,
   bridged: ReadonlySet<string>,
-  refusesReports: (receiver: string, sender: string) => boolean,
 ): string[] {
   const agreements = node.bridge === null ? node.config.peerings : [...node.bridge.agreements.held.values()];
-  return [...peerings.latestOf(spec.cluster, nowUs)].flatMap(([other, latest]) => {
-    const { version, withdrawnUs, withdrawnBy } = latest;
+  return [...peerings.latestOf(spec.cluster, nowUs)].flatMap(([other, { version, withdrawnUs }]) => {
     if (!bridged.has(spec.cluster) || !bridged.has(other)) return [];
     const held = agreements.find(
       ({ peering: { left, right }, revocation }) =>
         revocation === null && [left.cluster, right.cluster].includes(other),
     );
     if (nowUs >= withdrawnUs)
-      return held === undefined || (withdrawnBy === other && refusesReports(spec.cluster, other))
-        ? []
-        : [`${spec.name} keeps the ended peering with ${other}`];
-    // A new version needs reports in both directions: one with the offer, and one with the second signature.
-    if (refusesReports(spec.cluster, other) || refusesReports(other, spec.cluster)) return [];
+      return held === undefined ? [] : [`${spec.name} keeps the ended peering with ${other}`];
     return held !== undefined && (held.peering.version === version || isRenewal(held.peering))
       ? []
       : [`${spec.name} lacks version ${version} of the peering with ${other}`];

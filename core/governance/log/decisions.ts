@@ -171,6 +171,15 @@ export function resolversOf(before: Chain, rivals: readonly Decision[]): Peer[] 
   return (others.length > 0 ? others : before.electorate).map(({ operator }) => operator);
 }
 
+/** Returns true if the two logs fork, and the resolutions in the keeper's archive choose its own branch. */
+export function hasDiscarded(keeper: ArchiveContext, other: Archive): boolean {
+  const { archive, pure } = keeper;
+  const common = other.chain.names.findIndex((name, height) => name !== archive.chain.names[height]) - 1;
+  const own = archive.decisions[common];
+  const rival = other.decisions[common];
+  return own !== undefined && findChosen(keeper, chainAt(pure, archive, common), [rival, own]) === own;
+}
+
 /**
  * Returns the first of the forked entries that all resolvers have signed.
  *

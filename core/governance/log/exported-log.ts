@@ -3,7 +3,15 @@ import { fieldsOf, fromJson, toJson } from '../../kernel/json-shape.ts';
 import type { Ids, Pure } from '../../kernel/peers.ts';
 import type { Genesis } from '../../schema/admission-documents.ts';
 import { withOperatorTerms } from '../../trust/genesis.ts';
-import { documentOf, documentsIn, NO_DOCUMENT, openArchive, storeDocument, type Archive } from './archive.ts';
+import {
+  documentOf,
+  documentsIn,
+  NO_DOCUMENT,
+  openArchive,
+  storeDocument,
+  type Archive,
+  type ArchiveContext,
+} from './archive.ts';
 import { documentShape, type Decision, type GovernanceDocument } from '../documents/documents.ts';
 import { acceptDocument } from './intake.ts';
 import { findActiveEffects } from '../rules/effects.ts';
@@ -46,7 +54,7 @@ export function verifyLog(
       authority: genesis,
     };
   const archive = openArchive(pure, genesis, charter);
-  const keeper = { pure, archive, keep: () => undefined, now: { wallUs, monoUs: 0 } };
+  const keeper = readOnlyContext(pure, archive, wallUs);
   const decisions = documents.flatMap(({ decision }) => decision ?? []);
   const others = documents.filter((one) => one.charter === null && one.decision === null);
   const errors: LogError[] = [];
@@ -67,6 +75,11 @@ export function verifyLog(
   for (const document of others) if (document.proposal === null) accept(document);
   const { terms, removedNodes } = findActiveEffects(archive.chain, wallUs);
   return { archive, faults: errors, authority: withOperatorTerms(genesis, terms, removedNodes) };
+}
+
+/** Returns a context that changes the archive in memory and stores nothing. */
+export function readOnlyContext(pure: Pure, archive: Archive, wallUs: number): ArchiveContext {
+  return { pure, archive, keep: () => undefined, now: { wallUs, monoUs: 0 } };
 }
 
 /** Separates the different entries with one parent, in which the export of a forked log ends. */

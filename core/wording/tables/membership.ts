@@ -75,6 +75,7 @@ export const MEMBERSHIP = {
   'board-full': 'the board is full',
   'report-log-invalid': 'its decision log is invalid',
   'report-outdated': 'it omits a change of operators',
+  'report-of-discarded-branch': 'its decision log is a branch that the operators have discarded',
   'report-record-unsigned':
     'too few of its current operators have signed its record; they must run `watershed cluster sign --approve renewal`',
   'report-not-from-bridge': 'it does not come from one of its bridges',

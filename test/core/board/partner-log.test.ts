@@ -1,12 +1,11 @@
 import { expect } from 'chai';
+import { Board } from '../../../core/board/board.ts';
 import { currentRecordOf } from '../../../core/board/relations.ts';
+import { writeLog } from '../../../core/board/reported-log.ts';
+import { ReportWriter } from '../../../core/board/report-writer.ts';
 import { mergeReport } from '../../../core/board/reports.ts';
 import { hashOf, MAX_AHEAD_US, reportTermsShape, type Report } from '../../../core/board/shapes.ts';
-import { documentsIn } from '../../../core/governance/log/archive.ts';
-import { documentJson } from '../../../core/governance/log/exported-log.ts';
-import { toJson } from '../../../core/kernel/json-shape.ts';
 import { clusterRecordHash } from '../../../core/peering/cluster-record.ts';
-import { genesisShape } from '../../../core/schema/admission-documents.ts';
 import { genesisHash } from '../../../core/trust/genesis.ts';
 import { change } from '../governance/assembly.ts';
 import { LosingAssembly } from '../governance/log/lost-validators.ts';
@@ -33,11 +32,7 @@ function reportOf(cluster: LosingAssembly, node: string, bridges = [node], ahead
     to: 'partner',
     bridge: self,
     record: { ...record, signatures },
-    decisions: JSON.stringify({
-      format: 1,
-      genesis: toJson(genesisShape, genesis, (peer) => pure.idOf(peer)),
-      documents: documentsIn(archive, 0, 1 + archive.decisions.length).map((one) => documentJson(one, pure)),
-    }),
+    decisions: writeLog(pure, genesis, archive),
     offers: [],
     revocations: [],
     models: [],
@@ -71,27 +66,77 @@ describe('a partner cluster', () => {
     expect(() => tellPartner('n1')).to.not.throw();
   });
 
-  it('refuses reports after a fork has discarded a change of operators, until the next such change', () => {
-    const cluster = new LosingAssembly(1, 1);
-    const { pure, given } = cluster.rig.node('n1');
-    const partners = new Map<string, ReturnType<typeof mergeReport>>();
-    const tellPartner = (): void => {
+  describe('that has seen a change of operators on one branch of a fork', () => {
+    let cluster: LosingAssembly;
+    let partners: Map<string, ReturnType<typeof mergeReport>>;
+    let discarded: Report;
+    let kept: string;
+
+    const tellPartner = (report: Report) => {
+      const { pure, given } = cluster.rig.node('n1');
       const authority = { ...given.genesis, cluster: 'abroad' };
       const receiver = { ids: pure, genesis: 'partner', authority, wallUs: cluster.wallUs, partners };
-      partners.set(genesisHash(pure, given.genesis), mergeReport(receiver, reportOf(cluster, 's1')));
+      const partner = mergeReport(receiver, report);
+      partners.set(genesisHash(pure, given.genesis), partner);
+      return partner;
     };
-    const threshold = change('threshold', { value: 1 });
-    cluster.lose(['n1'], () => cluster.setRetries('n1', 4));
-    const kept = cluster.chainOf('n1').names[1]!;
-    cluster.continueWith({ 1: 's1' });
-    cluster.decide('s1', 'membership', threshold);
-    tellPartner();
-    cluster.bringBack(['n1']);
-    cluster.settle(1, 1, kept);
-    cluster.advance(60);
-    expect(tellPartner).to.throw('it omits a change of operators');
-    cluster.decide('n1', 'membership', threshold);
-    expect(tellPartner).to.not.throw();
+    const settle = (): void => {
+      cluster.settle(1, 1, kept);
+      cluster.advance(60);
+    };
+
+    beforeEach(() => {
+      cluster = new LosingAssembly(1, 1);
+      partners = new Map();
+      cluster.lose(['n1'], () => cluster.setRetries('n1', 4));
+      kept = cluster.chainOf('n1').names[1]!;
+      cluster.continueWith({ 1: 's1' });
+      cluster.decide('s1', 'membership', change('threshold', { value: 1 }));
+      discarded = reportOf(cluster, 's1', ['n1', 's1'], MAX_AHEAD_US);
+      tellPartner(discarded);
+      cluster.bringBack(['n1']);
+    });
+
+    it('learns of the removal of a bridge on the other branch, once the operators have chosen it', () => {
+      settle();
+      cluster.decide('n1', 'membership', change('node', { subject: cluster.rig.peer('s1'), value: 0 }));
+      const { removed } = tellPartner(reportOf(cluster, 'n1', ['n1', 's1']));
+      expect(removed).to.deep.equal([cluster.rig.peer('s1')]);
+    });
+
+    it('does not return to the discarded branch', () => {
+      settle();
+      tellPartner(reportOf(cluster, 'n1', ['n1', 's1']));
+      expect(() => tellPartner(discarded)).to.throw('a branch that the operators have discarded');
+    });
+
+    it('keeps its branch if the choice of the other has no valid signature', () => {
+      settle();
+      const report = reportOf(cluster, 'n1', ['n1', 's1']);
+      const log = JSON.parse(report.decisions);
+      log.resolutions[0].resolution.signature = cluster.sign(cluster.operator(1), 'something else');
+      const terms = { ...report, decisions: JSON.stringify(log) };
+      const hash = hashOf('report', reportTermsShape, terms, cluster.rig.cast);
+      const forged = { ...terms, signature: cluster.sign(report.bridge, hash) };
+      expect(tellPartner(forged).report).to.equal(discarded);
+    });
+
+    it('is sent the log even if the chosen branch changes no operator and removes no node', () => {
+      settle();
+      const node = cluster.rig.node('n1');
+      const { record } = discarded;
+      const board = Object.create(
+        new Board(node.pure, { authority: () => node.config.genesis, wallUs: () => cluster.wallUs }),
+        { record: { value: record } },
+      );
+      const signer = {
+        ids: node.pure,
+        peer: node.self,
+        sign: (hash: string) => cluster.sign(node.self, hash),
+      };
+      const report = new ReportWriter().write(board, node, 'partner', signer);
+      expect(tellPartner(report).report).to.equal(report);
+    });
   });
 
   it('learns of the removal of a bridge whose own report has a later date and omits the removal', () => {

@@ -35,31 +35,6 @@ describe('simulated boards', () => {
       ).to.deep.equal([3, 7]);
   });
 
-  it('need not renew a peering while a partner holds a change of operators from a discarded branch', () => {
-    const { world } = simulate({ ...scenario, faults: [] }, { untilUs: 80e6 });
-    const { signed } = world.peerings;
-    Object.assign(world.peerings, { signed: [...signed, { ...signed.at(-1)!, version: 9 }] });
-    const partners = world.boards!.replicas.flatMap(({ board, machine }) => {
-      // Any renewal would count as the latest version.
-      machine.node.bridge?.agreements.held.clear();
-      return machine.spec.cluster === 'germany' ? [...board.partners.values()] : [];
-    });
-    const reported = partners.map(({ report, sinceWallUs }) => ({ report, sinceWallUs }));
-    const countUnmet = (laterUs: number, isOtherBranch: boolean): number => {
-      reported.forEach(({ report, sinceWallUs }, i) => {
-        const decisions = isOtherBranch
-          ? report.decisions.replaceAll('"entry":"', '"entry":"0')
-          : report.decisions;
-        Object.assign(partners[i]!, { report: { ...report, decisions }, sinceWallUs: sinceWallUs + laterUs });
-      });
-      return unmetByBoards(world, world.machines).filter((line) => line.includes('lacks version 9')).length;
-    };
-    expect(countUnmet(0, false), 'no fork').to.be.above(0);
-    expect(countUnmet(1, false), 'a wrong date without a fork').to.be.above(0);
-    expect(countUnmet(0, true), 'a fork that discards no change of operators').to.be.above(0);
-    expect(countUnmet(1, true)).to.equal(0);
-  });
-
   it('continue identically from a checkpoint', () => {
     const world = worldAt(16e6);
     const copy = World.restore(world.checkpoint());
