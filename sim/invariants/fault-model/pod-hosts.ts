@@ -166,13 +166,28 @@ export function mayExceedPodLimit(world: World, { id }: OwnedPod, hosts: readonl
 /** After this time, every node rejects requests from before a disk loss as expired. */
 export const OLD_REQUESTS_US = 91_000_000;
 
-/** Returns true if a wiped host may be waiting for an absent host's policies, and so accepts no data and grants no leases. */
+/** Returns true if hosts with wiped or new disks may be waiting for policies, and so accept no data and grant no leases. */
 export function mayLackPolicies(world: World, cluster: number, there: readonly Machine[]): boolean {
   const hosts = podHostsOf(world, cluster);
-  return (
+  const mayAwaitHost =
     hosts.some((host) => !there.includes(host)) &&
-    hosts.some((host) => hasLostData(host, world.nowUs - OLD_REQUESTS_US))
+    hosts.some((host) => hasLostData(host, world.nowUs - OLD_REQUESTS_US));
+  const present = hosts.filter((host) => there.includes(host));
+  return mayAwaitHost || mayAwaitSeed(world, present);
+}
+
+/**
+ * Returns true if at least half of these hosts have new disks, and wait for a seed that is not a member. A new disk looks
+ * like a wiped one, and the seed could be a pod host with tombstones. The wait is timed from the host's last boot.
+ */
+function mayAwaitSeed(world: World, hosts: readonly Machine[]): boolean {
+  const waiting = hosts.filter(
+    (host) =>
+      !host.disk.records.get('pods')?.circle?.seenWallUs &&
+      world.stepper.clockOf(host).monoUs < OLD_REQUESTS_US &&
+      host.node.given.seeds.some(({ peer }) => peer !== null && !isMemberOnDisk(world, world.machines[peer])),
   );
+  return waiting.length > 0 && 2 * waiting.length >= hosts.length;
 }
 
 export function majorityOn({ disk }: Machine): StoredHostSet | null {

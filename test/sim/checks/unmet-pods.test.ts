@@ -1,8 +1,9 @@
 import { expect } from 'chai';
 import { SECOND_US } from '../../../core/kernel/time.ts';
-import { misplacedReplicas, divergentReplicas } from '../../../sim/checks/unmet-pods.ts';
+import { misplacedReplicas, missingLeases, divergentReplicas } from '../../../sim/checks/unmet-pods.ts';
 import { simulate } from '../../../sim/run/simulate.ts';
 import { HOME, podScenario } from '../support/pod-scenario.ts';
+import { tinyNode } from '../support/tiny-scenario.ts';
 import { mayLackLease } from '../../../sim/invariants/fault-model/recovery.ts';
 import { majorityOn } from '../../../sim/invariants/fault-model/pod-hosts.ts';
 import { viewOf } from '../../../sim/invariants/support/host-views.ts';
@@ -20,6 +21,48 @@ describe('the recovery condition for the keys of pods', () => {
     world.machines[2].disk.keys.clear();
     expect(misplacedReplicas(world, world.machines).join()).to.match(
       /host-2 holds .* but lacks some of its keys/,
+    );
+  });
+});
+
+describe('the recovery condition for leases', () => {
+  /** Runs a new cluster with a second index node, which is a seed of every host and joins at `joinsUs`. */
+  function runWithLateSeed(joinsUs: number, durationUs: number): World {
+    const seed = { ...tinyNode('france/late', 'france', 'eu/fr', ['index']), joinsUs };
+    const nodes = [...podScenario().nodes, seed];
+    return simulate(podScenario({}, { nodes, pods: [], durationUs })).world;
+  }
+
+  const NEVER_JOINS_US = 1_000 * SECOND_US;
+
+  it('expects no lease while new hosts wait for a seed that has not joined', () => {
+    const world = runWithLateSeed(NEVER_JOINS_US, 60 * SECOND_US);
+    const [, host, other] = world.machines;
+    expect(viewOf(host, other.peer).grantedUs).to.be.below(0);
+    expect(missingLeases(world, world.machines)).to.deep.equal([]);
+  });
+
+  for (const [when, joinsUs, durationUs] of [
+    ['the seed has joined', 10 * SECOND_US, 30 * SECOND_US],
+    ['delayed writes have expired', NEVER_JOINS_US, 100 * SECOND_US],
+  ] as const)
+    it(`expects leases once ${when}, even from hosts that have stored nothing`, () => {
+      const world = runWithLateSeed(joinsUs, durationUs);
+      expect(missingLeases(world, world.machines)).to.deep.equal([]);
+      for (const { disk } of world.machines) disk.records.delete('pods');
+      world.machines[1].node.pods!.peerHosts.clear();
+      expect(missingLeases(world, world.machines)).to.include(
+        'france/host-1 has no lease from france/host-2',
+      );
+    });
+
+  it('expects leases from restarted hosts that have stored metadata, although a seed has not joined', () => {
+    const world = runWithLateSeed(NEVER_JOINS_US, 100 * SECOND_US);
+    const stepper = { clockOf: () => ({ monoUs: SECOND_US }) };
+    const restarted = Object.assign(Object.create(world) as World, { stepper });
+    world.machines[1].node.pods!.peerHosts.clear();
+    expect(missingLeases(restarted, world.machines)).to.include(
+      'france/host-1 has no lease from france/host-2',
     );
   });
 });
