@@ -5,6 +5,7 @@ import type { Envelope } from '../../../core/kernel/envelope.ts';
 import type { Peer } from '../../../core/kernel/peers.ts';
 import { SECOND_US } from '../../../core/kernel/time.ts';
 import { isStoredIn } from '../../invariants/economy/support/stored-uses.ts';
+import { LostUses } from '../../invariants/fault-model/lost-uses.ts';
 import type { Machine } from '../../world/machine.ts';
 import type { World } from '../../world/world.ts';
 import type { Actor } from '../population.ts';
@@ -29,6 +30,7 @@ export class BillReaders implements Actor {
   readonly finished: BillReading[] = [];
   private readonly world: World;
   private readonly receipts = new Map<Peer, Map<string, number>>();
+  private readonly lostUses = new LostUses();
   /** Readings by the request number of their next page. */
   private readonly open = new Map<number, BillReading>();
   private nextN = FIRST_READING_N;
@@ -52,10 +54,13 @@ export class BillReaders implements Actor {
     const { client, nowUs } = this.world;
     this.plan();
     if (this.receipts.size === 0) return;
+    for (const held of this.receipts.values()) this.lostUses.sample(this.world, held.keys());
     const [user, held] = [...this.receipts][this.turn++ % this.receipts.size];
     const cluster = this.world.people(user).clusterOf(user);
     // A node that rejoins later may bring records back, but no gateway can list those now.
-    const stored = [...held].filter(([id]) => isStoredIn(this.world, cluster, id));
+    const stored = [...held].filter(
+      ([id]) => isStoredIn(this.world, cluster, id) && !this.lostUses.awaitsRepair(this.world, cluster, id),
+    );
     for (let offset = 0; offset < client.countGateways(cluster); offset++) {
       const gateway = client.gatewayOf(user, cluster, offset);
       this.fetchPage({ user, gateway, askedUs: nowUs, missing: new Map(stored), isMarked: false }, null);
