@@ -55,7 +55,7 @@ export interface PodOperation {
 export function isDue(world: World, operation: PodOperation, stable: Omit<StableHosts, 'sinceUs'>): boolean {
   const { pod, kind, atUs } = operation;
   const { policies } = pod;
-  if (mayBeLocked(world, operation.origin, atUs)) return false;
+  if (mayBeLocked(world, userOf(operation), atUs)) return false;
   if (mayExceedPodLimit(world, pod, stable.up)) return false;
   const isRestrictable = kind === POD_RULE || (kind === POD_READ && operation.origin !== pod.owner);
   if (isRestrictable && mayBeSuspended(world, pod, atUs)) return false;
@@ -79,6 +79,13 @@ export function isDue(world: World, operation: PodOperation, stable: Omit<Stable
   if (!isWritten || mayBeNew || !stable.up.some((host) => canGive(host, operation))) return false;
   if (kind === POD_CONSENT) return isConsentDue(world, operation, stable.up);
   return kind === POD_READ && isReadDue(world, operation, policy, stable.up);
+}
+
+/** Returns the person whom an operation serves. A compute node reads for the user who obtained the owner's consent. */
+function userOf(operation: PodOperation): number {
+  const { kind, origin, gateway } = operation;
+  if (kind !== POD_READ || origin !== gateway.peer) return origin;
+  return expectBody(operation, POD_READ).permission?.proposal.terms.proposer ?? origin;
 }
 
 function isWrittenSince({ requests }: OwnedPod, sinceUs: number): boolean {

@@ -1,9 +1,11 @@
 import { expect } from 'chai';
+import { REFUSED } from '../../../../core/schema/kinds.ts';
 import { withChecks } from '../../../../sim/checks/suspensions.ts';
 import { simulate } from '../../../../sim/run/simulate.ts';
 import type { ResolvedFault, ResolvedScenario } from '../../../../sim/scenario/resolved.ts';
 import type { Watcher } from '../../../../sim/world/world.ts';
 import { podScenario, HOME } from '../../support/pod-scenario.ts';
+import { load, TOWN } from '../../support/scenario-text.ts';
 
 const SECOND_US = 1_000_000;
 
@@ -79,6 +81,28 @@ describe('pods-served', () => {
       .map((one) => one.endedUs - one.askedUs);
     expect(Math.max(...waits)).to.be.above(3 * SECOND_US);
     expect(faults).to.equal('');
+  });
+
+  it("accepts the refusal of an agent's read after the agent's user was locked", () => {
+    const hosts = '{ types: [gateway, index, pod-host], count: 3, podStorage: 1GB, trust: verified }';
+    const scenario = load(`
+scenario: locked-reader
+duration: 45s
+sharedAccounts: true
+${TOWN.replace('{ types: [gateway, index, compute], count: 3,', `${hosts}, worker: { types: [compute], trust: verified,`)}
+economy: { fixed: 0EUR }
+pods: [{ in: france, people: 4, rate: 2/s, from: 1s, until: 10s, size: 1kB, consent: { lasts: 10min } }]
+agents:
+  - { in: france, people: 1, rate: 1/s, from: 15s, until: 25s, pods: 1, steps: [lifeos/a-v1, lifeos/a-v1, lifeos/a-v1], generatedTokens: 100, time: 20s }
+orders: [{ at: 37s, changeAccount: { in: france, member: 1, action: lock } }]`);
+    let refusals = 0;
+    const countRefusals: Watcher = {
+      onSent(_, { kind, body }) {
+        if (kind === REFUSED && JSON.stringify(body).includes('sharing-suspended')) refusals++;
+      },
+    };
+    expect(run(scenario, countRefusals).faults).to.equal('');
+    expect(refusals).to.be.above(0);
   });
 
   it('detects writes that wait for chunk pulls, unless those may still back off after a fault', () => {
