@@ -21,13 +21,13 @@ export async function checkRemovals(context: TrustContext, changes: readonly Cha
     await checkRepeatedRemoval(context);
   try {
     await checkRemainingNodes(context, changes);
-    await warnOfLastBridge(context, changes);
+    await warnOfLastRoles(context, changes);
     await warnOfLostHosts(context, changes);
   } catch (error) {
     // A failed check must not delay an emergency vote.
     if (!(error instanceof CallFailed)) throw error;
     warn(
-      `could not check whether this removes the last bridge, running node or replica, or a majority of hosts: ${error.message}`,
+      `could not check whether this removes the last bridge, gateway, running node or replica, or a majority of hosts: ${error.message}`,
     );
   }
 }
@@ -104,20 +104,27 @@ async function checkRepeatedRemoval({ url, identity, log }: TrustContext): Promi
     );
 }
 
-async function warnOfLastBridge(
+const WITHOUT_ROLE = {
+  bridge:
+    'The cluster would be cut off from its partners, possibly even after the removal ends. Only a bridge can report a removal, so partners keep accepting a removed bridge until you admit another.',
+  gateway: "Members could not reach the cluster, and operators could sign only on a node's machine.",
+};
+
+async function warnOfLastRoles(
   { url, identity, log }: TrustContext,
   changes: readonly Change[],
 ): Promise<void> {
   const removed = removedIdsIn(log, changes);
   if (removed.length === 0) return;
   const { nodes } = await readTrustReport(url, identity);
-  const bridges = nodes.filter(
-    ({ id, types }) => types.includes('bridge') && !isRemoved(log.authority, log.ids.peerOf(id)),
-  );
-  if (bridges.length > 0 && bridges.every(({ id }) => removed.includes(id)))
-    warn(
-      `removing ${bridges.map(({ name }) => name).join(', ')} leaves no bridge. The cluster would be cut off from its partners, possibly even after the removal ends. Only a bridge can report a removal, so partners keep accepting a removed bridge until you admit another. If you can, admit one first.`,
+  for (const [role, effect] of Object.entries(WITHOUT_ROLE)) {
+    const holders = nodes.filter(
+      ({ id, types }) => types.includes(role) && !isRemoved(log.authority, log.ids.peerOf(id)),
     );
+    const names = holders.map(({ name }) => name).join(', ');
+    if (holders.length > 0 && holders.every(({ id }) => removed.includes(id)))
+      warn(`removing ${names} leaves no ${role}. ${effect} If you can, admit one first.`);
+  }
 }
 
 const WITHOUT_MAJORITY = {

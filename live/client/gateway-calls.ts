@@ -157,7 +157,9 @@ export class GatewayCalls {
           return { answer: await this.askWhileMoving(url, { ...attempt, onData }, patience), url };
         } catch (error) {
           if (!(error instanceof GatewayRefused) || hasData) throw error;
-          if (error.definite && !error.retryable && !isGatewaySpecific(error)) throw error;
+          // A gateway that cannot relay a call to one member may still reach the next.
+          const isFinal = error.definite && !error.retryable && error.code !== 'UNREACHABLE';
+          if (isFinal && !isGatewaySpecific(error)) throw error;
           isDoubtful ||= !error.definite;
           isAnybodyThere ||= error.code !== 'UNREACHABLE';
           last = moreInformative(last, error);
@@ -168,7 +170,8 @@ export class GatewayCalls {
       // Do not retry if the gateway's retry delay, e.g. for a full disk, ends after our deadline.
       const soonestMs = performance.now() + Math.max(PAUSE_MS, last.retryAfterMs);
       const isCached = call.isRefusalCached === true && !isDoubtful;
-      const isInVain = isCached && last.code === 'OVERLOADED';
+      const isInVain =
+        (isCached && last.code === 'OVERLOADED') || (last.code === 'UNREACHABLE' && !last.retryable);
       if (isInVain || !TRANSIENT_CODES.includes(last.code) || soonestMs > lastMs)
         throw new GatewayRefused({ ...last, detail: last.message, definite: !isDoubtful });
       if (isCached) attempt = { ...call, key: randomUUID() };

@@ -23,6 +23,10 @@ export function describeRecordGaps(live: LiveNode): string | null {
       ? []
       : [`they come from ${live.config.name}, which may store only the usage that it carried`]),
   ];
+  if (absent.length > 0 && accounts.every(({ statements }) => statements.length === 0))
+    gaps.push(
+      'a new bridge needs up to a minute to fetch earlier statements from a partner that it can reach',
+    );
   return gaps.length === 0 ? null : gaps.join(', and ');
 }
 

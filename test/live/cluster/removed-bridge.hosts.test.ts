@@ -79,6 +79,20 @@ describe('a bridge that was removed by vote', function () {
     });
   });
 
+  it('does not stop `ledger settle` while it is only down, if another bridge runs', async () => {
+    for (const bridge of [lyon, nice]) {
+      await eventually('the sessions', () => isAccepted(bridge));
+      await bridge.stop();
+      const { code, output } = await cli('ledger', 'settle', ...byAnn);
+      await bridge.start().until(true);
+      expect(code, output).to.equal(0);
+      await eventually('its return', () =>
+        must('ledger', 'settle', '--node', `france/${bridge.name}`, ...byAnn),
+      );
+      await expectDebts(/^(?!.*incomplete)/s);
+    }
+  });
+
   it('loses access to the partner before operators sign a new record, if another bridge remains', async () => {
     await eventually('the sessions', () => isAccepted(lyon));
     await expectDebts(/^(?!.*incomplete)/s);
@@ -91,6 +105,8 @@ describe('a bridge that was removed by vote', function () {
   });
 
   it('keeps its access if it was the last bridge, and the operators are told so until they admit another', async () => {
+    const { output } = await must('propose', 'Gateway', '--remove-node', 'paris', '--yes', ...byAnn);
+    expect(output).to.contain('removing france/paris leaves no gateway');
     expect(await remove(nice)).to.contain('partners keep accepting');
     await expectNote(/spain may still accept a removed bridge.*cluster peer france --end/);
     await must('cluster', 'sign', '--approve', 'record', ...byAnn);
@@ -105,6 +121,7 @@ describe('a bridge that was removed by vote', function () {
 
   it('makes `ledger settle` warn that the figures omit its records', async () => {
     await expectDebts(/may be incomplete: .*removed.*\(france\/lyon, france\/nice\).* not paid/);
+    await expectDebts(/new bridge needs up to a minute/);
     const { out } = await eventually('the debts', () => must('ledger', 'settle', '--json', ...byAnn));
     expect(JSON.parse(out).incomplete).to.contain('france/nice');
   });
