@@ -16,6 +16,7 @@ import {
 } from '../../core/schema/kinds.ts';
 import { hasType } from '../../core/schema/manifest.ts';
 import { ERROR_CODES, STAGES } from '../../core/schema/outcomes.ts';
+import { isRemoved } from '../../core/trust/genesis.ts';
 import { openUser } from '../base/identity.ts';
 import { BoardReplica } from '../cluster/board-replica.ts';
 import { routeCluster } from '../cluster/routes.ts';
@@ -238,7 +239,8 @@ export class NodeRuntime {
     const adversary = live.adversaryIn(envelope);
     if (adversary !== null)
       log.warn({ liar: adversary }, 'a peer sent invalid model data and will not be asked again');
-    if (noted.note === NOTE_EXPIRED && noted.chosen === envelope.from)
+    const isExpelled = noted.note === NOTE_EXPIRED && noted.chosen === envelope.from;
+    if (isExpelled && !isRemoved(live.driver.node.config.genesis, envelope.from))
       log.error('the admission has expired; the node is outside its cluster until the operators renew it');
     if (noted.note === NOTE_POD_ABSENCE)
       log.warn({ status: 'watershed pod hosts', reason: codeOf(noted.why) }, explain(noted.why));

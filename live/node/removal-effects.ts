@@ -93,7 +93,7 @@ function countLostPods(
   return count;
 }
 
-/** Counts the pods whose policies allow the region of no pod host. Returns 0 while a host's region is unknown. */
+/** Counts the pods that no pod host may store. Returns 0 while a host's region is unknown. */
 export function countPodsWithoutHost(live: LiveNode): number {
   const { pods } = live.driver.node;
   if (pods === null) return 0;
@@ -103,7 +103,7 @@ export function countPodsWithoutHost(live: LiveNode): number {
   let count = 0;
   for (const entry of pods.entries.values()) {
     const rule = entry.copy !== null || isDeletedOrExpired(entry, now) ? null : replicaRuleOf(entry);
-    if (rule !== null && !places.some(({ region }) => allowsStorage(rule, region))) count++;
+    if (rule !== null && !places.some((place) => mayHold(rule, place))) count++;
   }
   return count;
 }

@@ -168,6 +168,6 @@ export function explainPeering(
   if (refused !== undefined) return refused;
   return [
     `no bridge of ${name} answers`,
-    `Check the firewalls, and ask its operators to run \`watershed node status\`. If it is permanently gone, run: watershed cluster peer ${shellWord(name)} --end`,
+    `Check the firewalls, and ask its operators to run \`watershed node status\`. If both clusters have replaced their bridges, peer again with a new line from its \`watershed cluster peer --invite\`. If it is permanently gone, run: watershed cluster peer ${shellWord(name)} --end`,
   ];
 }

@@ -20,9 +20,9 @@ export function* listReplicaNotes(live: LiveNode, confined: number): Generator<N
   if (unhosted > 0)
     yield {
       code: 'no-eligible-host',
-      message: `No pod host is in a region that may store ${podsText(unhosted)}. Contents that only former hosts stored are lost.`,
+      message: `No pod host has the region and trust level to store ${podsText(unhosted)}. Contents that only former hosts stored are lost.`,
       remedy:
-        'Tell the owners, and add a pod host in such a region. `watershed ledger pods ACCOUNT` lists these pods with 0 bytes.',
+        'Add or promote such a pod host. `watershed ledger pods ACCOUNT` lists pods without contents with 0 bytes; tell their owners.',
     };
 }
 

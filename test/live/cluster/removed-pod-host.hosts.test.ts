@@ -2,7 +2,7 @@ import { join } from 'node:path';
 import { expect } from 'chai';
 import { readIdentity } from '../../../live/base/identity.ts';
 import { statusOf } from '../../../live/host/status.ts';
-import { cli, eventually, Hosts, must, type Ran } from '../hosts.ts';
+import { admit, cli, eventually, Hosts, must, type Ran } from '../hosts.ts';
 
 describe('a cluster whose operator has removed a pod host', function () {
   this.timeout(300_000);
@@ -12,7 +12,8 @@ describe('a cluster whose operator has removed a pod host', function () {
   it('R6.2-2: gives the owner a qualified certificate that names the host', async () => {
     const gate = await hosts.init('gate', 'gateway,index,pod-host');
     const doomed = await hosts.init('doomed', 'gateway,pod-host', '--region', 'eu/de');
-    const { keys } = await hosts.form('france', [gate, doomed], { operators: 1, threshold: 1 });
+    const cluster = await hosts.form('france', [gate, doomed], { operators: 1, threshold: 1 });
+    const { keys } = cluster;
     const operator = ['--key', keys[0]!, ...gate.gateway];
     const owner = ['--owner', keys[0]!, ...gate.gateway];
     await eventually('the pod', () =>
@@ -77,5 +78,16 @@ describe('a cluster whose operator has removed a pod host', function () {
       must('ledger', 'pods', readIdentity(keys[0]!).id, ...operator),
     );
     expect(inventory).to.match(/stored +0 /);
+
+    const untrusted = await hosts.init('untrusted', 'pod-host', '--region', 'eu/de');
+    await admit(cluster, untrusted, 'peer');
+    await eventually('the new host', async () =>
+      (await must('pod', 'hosts', ...operator)).output.includes('untrusted'),
+    );
+    const { notes } = await statusOf(gate.folder);
+    expect(
+      notes.map(({ code }) => code),
+      'a host that may not store the pod',
+    ).to.include('no-eligible-host');
   });
 });
