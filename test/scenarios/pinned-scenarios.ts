@@ -42,7 +42,7 @@ export const PINNED: Readonly<Record<string, { digest: string; verdict: string }
   'rolling-restart.yaml': { digest: '85f97cad002d4b1e', verdict: 'pass' },
   'seat-recalled.yaml': { digest: '988965b154b33b98', verdict: 'pass' },
   'serving.yaml': { digest: '08a243beb07958dd', verdict: 'pass' },
-  'signed-boards.yaml': { digest: '2afe5bb3d6fd7163', verdict: 'pass' },
+  'signed-boards.yaml': { digest: '2d06f91b62b4d50e', verdict: 'pass' },
   'slow-bridge.yaml': { digest: '985869663cd61c89', verdict: 'pass' },
   'small-world.yaml': { digest: '935e26925de4bac9', verdict: 'pass' },
   'streaming.yaml': { digest: '15b5483e7bc3960a', verdict: 'pass' },
