@@ -169,25 +169,23 @@ export const OLD_REQUESTS_US = 91_000_000;
 /** Returns true if hosts with wiped or new disks may be waiting for policies, and so accept no data and grant no leases. */
 export function mayLackPolicies(world: World, cluster: number, there: readonly Machine[]): boolean {
   const hosts = podHostsOf(world, cluster);
-  const mayAwaitHost =
-    hosts.some((host) => !there.includes(host)) &&
-    hosts.some((host) => hasLostData(host, world.nowUs - OLD_REQUESTS_US));
   const present = hosts.filter((host) => there.includes(host));
-  return mayAwaitHost || mayAwaitSeed(world, present);
+  const isAnyAbsent = present.length < hosts.length;
+  if (isAnyAbsent && hosts.some((host) => hasLostData(host, world.nowUs - OLD_REQUESTS_US))) return true;
+  // A new disk looks like a wiped one, and a seed that is not a member could be a pod host with tombstones.
+  const waiting = present.filter(
+    (host) => hasNewDisk(world, host) && (isAnyAbsent || lacksSeed(world, host)),
+  );
+  return waiting.length > 0 && 2 * waiting.length >= present.length;
 }
 
-/**
- * Returns true if at least half of these hosts have new disks, and wait for a seed that is not a member. A new disk looks
- * like a wiped one, and the seed could be a pod host with tombstones. The wait is timed from the host's last boot.
- */
-function mayAwaitSeed(world: World, hosts: readonly Machine[]): boolean {
-  const waiting = hosts.filter(
-    (host) =>
-      !host.disk.records.get('pods')?.circle?.seenWallUs &&
-      world.stepper.clockOf(host).monoUs < OLD_REQUESTS_US &&
-      host.node.given.seeds.some(({ peer }) => peer !== null && !isMemberOnDisk(world, world.machines[peer])),
-  );
-  return waiting.length > 0 && 2 * waiting.length >= hosts.length;
+/** Returns true if a host has stored no metadata yet, and requests from before its last boot may still arrive. */
+function hasNewDisk({ stepper }: World, host: Machine): boolean {
+  return !host.disk.records.get('pods')?.circle?.seenWallUs && stepper.clockOf(host).monoUs < OLD_REQUESTS_US;
+}
+
+function lacksSeed(world: World, { node }: Machine): boolean {
+  return node.given.seeds.some(({ peer }) => peer !== null && !isMemberOnDisk(world, world.machines[peer]));
 }
 
 export function majorityOn({ disk }: Machine): StoredHostSet | null {

@@ -42,6 +42,15 @@ describe('the recovery condition for leases', () => {
     expect(missingLeases(world, world.machines)).to.deep.equal([]);
   });
 
+  it('expects no lease while new hosts wait for a pod host that is unavailable', () => {
+    const { world } = simulate(podScenario({}, { pods: [], durationUs: 30 * SECOND_US }));
+    for (const { disk } of world.machines) disk.records.delete('pods');
+    world.machines[1].node.pods!.peerHosts.clear();
+    const available = world.machines.filter(({ spec }) => spec.name !== 'france/host-3');
+    expect(missingLeases(world, world.machines)).not.to.deep.equal([]);
+    expect(missingLeases(world, available)).to.deep.equal([]);
+  });
+
   for (const [when, joinsUs, durationUs] of [
     ['the seed has joined', 10 * SECOND_US, 30 * SECOND_US],
     ['delayed writes have expired', NEVER_JOINS_US, 100 * SECOND_US],
