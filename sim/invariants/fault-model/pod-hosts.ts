@@ -185,7 +185,9 @@ function hasNewDisk({ stepper }: World, host: Machine): boolean {
 }
 
 function lacksSeed(world: World, { node }: Machine): boolean {
-  return node.given.seeds.some(({ peer }) => peer !== null && !isMemberOnDisk(world, world.machines[peer]));
+  // In checking mode, each node has its own numbers for its peers.
+  const machineOf = (peer: number): Machine => world.machines[world.identities.peerOf(node.pure.idOf(peer))];
+  return node.given.seeds.some(({ peer }) => peer !== null && !isMemberOnDisk(world, machineOf(peer)));
 }
 
 export function majorityOn({ disk }: Machine): StoredHostSet | null {
