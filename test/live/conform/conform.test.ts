@@ -218,7 +218,7 @@ describeLong('watershed conform with setup and network problems', function () {
     const args = [CLI, 'conform', new URL(url).host, '--json', ...words];
     return new Promise<{ code: unknown; out: string; err: string }>((resolve) => {
       execFile(process.execPath, args, { cwd: folder }, (error, out, err) =>
-        resolve({ code: error?.code ?? 0, out, err }),
+        resolve({ code: error === null ? 0 : (error.code ?? error.signal), out, err }),
       );
     }).finally(close);
   }

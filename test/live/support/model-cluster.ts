@@ -32,6 +32,8 @@ const QUICK: Partial<Parameters> = {
   chunkUs: 5_000_000,
   trialUs: 4_000_000,
   keepCopyUs: 4_000_000,
+  // These models answer in under a millisecond, so on a busy machine one stall would make a good version look slow.
+  trialSlowPpm: 100_000_000,
 };
 
 /**
