@@ -45,9 +45,16 @@ export class PodCalls {
     return Buffer.from(JSON.stringify(this.toJson(shape, value))).toString('base64url');
   }
 
-  async json<T>(shape: Shape<T>, call: Call): Promise<{ body: T; names: Readonly<Record<string, string>> }> {
-    const { said: body, names } = fieldsOfAnswer(await this.gateways.ask(call));
-    return { body: fromJson(shape, body, this.ids, 'answer'), names: names as Record<string, string> };
+  async json<T>(
+    shape: Shape<T>,
+    call: Call,
+  ): Promise<{ body: T; names: Readonly<Record<string, string>>; former: readonly string[] }> {
+    const { said: body, names, former = [] } = fieldsOfAnswer(await this.gateways.ask(call));
+    return {
+      body: fromJson(shape, body, this.ids, 'answer'),
+      names: names as Record<string, string>,
+      former: former as string[],
+    };
   }
 
   /** Makes one call of a transfer in chunks. While its outcome is unknown, it is repeated for `extraMs` longer. */

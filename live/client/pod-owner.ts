@@ -127,15 +127,30 @@ export class PodOwner {
 
   /** Sets a policy, and waits until no host can act on an older one. Returns the hosts that have not confirmed it. */
   async setPolicy(policy: PodPolicy, key: string = randomUUID()): Promise<readonly string[]> {
+    return (await this.applyPolicy(policy, key)).map(({ host }) => host);
+  }
+
+  /** Like `setPolicy`, but also says which of those hosts have left or were removed, and so will not confirm. */
+  async applyPolicy(
+    policy: PodPolicy,
+    key: string = randomUUID(),
+  ): Promise<readonly { host: string; isFormer: boolean }[]> {
     const body = JSON.stringify(this.toJson(podPolicyShape, policy));
-    const { body: sent, names } = await this.calls.json(records.podRuledBody, {
+    const {
+      body: sent,
+      names,
+      former,
+    } = await this.calls.json(records.podRuledBody, {
       method: 'PUT',
       path: `${this.calls.pathOf(policy.terms.number)}/policy`,
       body: Buffer.from(body),
       key,
       patienceMs: this.patienceMs,
     });
-    return (sent.missing ?? []).map((peer) => this.nameIn(names, peer));
+    return (sent.missing ?? []).map((peer) => ({
+      host: this.nameIn(names, peer),
+      isFormer: former.includes(this.ids.idOf(peer)),
+    }));
   }
 
   /** Writes a version that supersedes those in `context`, once per key. Skips gateways in forbidden regions. */

@@ -67,12 +67,14 @@ export async function showOrSetPolicy(
     );
     records.update(pod.number, { vector: [...vector] });
   }
-  const missing = await setPolicy(owner, next);
+  const unconfirmed = await setPolicy(owner, next);
+  const missing = unconfirmed.filter(({ isFormer }) => !isFormer).map(({ host }) => host);
+  const former = unconfirmed.filter(({ isFormer }) => isFormer).map(({ host }) => host);
   records.update(pod.number, { policy: next as RecordedPod['policy'], isBegun: true });
   const where = describeRegions(home, places);
   if (missing.length === 0)
     printWithTerms(
-      `${name} is stored ${where}: confirmed by every pod host`,
+      `${name} is stored ${where}: confirmed by every ${former.length > 0 ? 'current ' : ''}pod host`,
       describeEncryptionAndRetention(places),
     );
   else {
@@ -82,15 +84,22 @@ export async function showOrSetPolicy(
     );
     console.log('A replica that remains where the policy forbids it will not be served.');
   }
+  if (former.length > 0) {
+    console.log('These former hosts did not confirm, and may still hold a copy:');
+    for (const host of former) console.log(`  ${host}`);
+  }
   return missing.length === 0 ? 0 : EXIT_TEMPORARY_FAILURE;
 }
 
 /** Sets a policy, and waits briefly for unreachable hosts. Returns the hosts that have not confirmed it. */
-async function setPolicy(owner: PodOwner, policy: RecordedPod['policy']): Promise<readonly string[]> {
+async function setPolicy(
+  owner: PodOwner,
+  policy: RecordedPod['policy'],
+): ReturnType<PodOwner['applyPolicy']> {
   const untilMs = performance.now() + CONFIRM_MS;
   for (;;) {
-    const missing = await owner.setPolicy(policy);
-    if (missing.length === 0 || performance.now() > untilMs) return missing;
+    const missing = await owner.applyPolicy(policy);
+    if (missing.every(({ isFormer }) => isFormer) || performance.now() > untilMs) return missing;
     await sleep(CONFIRM_MS / 8);
   }
 }

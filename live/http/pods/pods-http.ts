@@ -16,6 +16,8 @@ import * as records from '../../../core/schema/pod-records.ts';
 import { contextAfterRead, vectorShape, type Vector } from '../../../core/schema/pod-version.ts';
 import { podUploadedBody } from '../../../core/schema/pod-chunks.ts';
 import { OVERLOADED, UNKNOWN_OUTCOME } from '../../../core/schema/outcomes.ts';
+import { hasDeparted } from '../../../core/membership/members.ts';
+import { isRemoved } from '../../../core/trust/genesis.ts';
 import { MAX_CONTENT_BYTES } from '../../devices/contents.ts';
 import { nameOf, sendError, sendRefused } from '../base/http-replies.ts';
 import { IdempotencyKeys, requestIdOfKey } from '../base/idempotency-keys.ts';
@@ -309,16 +311,19 @@ class PodHandlers {
     return { ...this.documentOf(visit, records.podFoundBody, found), context };
   }
 
-  /** Converts a reply to JSON, and adds display names for the node ids in it. */
+  /** Converts a reply to JSON, and adds display names for the node ids in it. `former` lists those that are no members any more. */
   private documentOf({ pod }: SignedPodCall, shape: Shape, body: unknown): object {
     const names: Record<string, string> = {};
+    const former = new Set<string>();
+    const { node } = this.live.driver;
     const json = toJson(shape, body, (peer) => {
       const id = this.live.ids.idOf(peer);
+      if (isRemoved(node.config.genesis, peer) || hasDeparted(node, peer)) former.add(id);
       const name = nameOf(this.live, peer);
       if (name !== id) names[id] = name;
       return id;
     });
-    return { pod, said: json, names };
+    return { pod, said: json, names, ...(former.size > 0 && { former: [...former] }) };
   }
 
   /** Readers identify a version by the SHA-256 of its plaintext. */

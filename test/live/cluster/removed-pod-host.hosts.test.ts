@@ -89,5 +89,11 @@ describe('a cluster whose operator has removed a pod host', function () {
       notes.map(({ code }) => code),
       'a host that may not store the pod',
     ).to.include('no-eligible-host');
+
+    await must('node', 'reset-majority', gate.folder, '--yes');
+    const { output: placed } = await eventually('a policy that the removed host cannot confirm', () =>
+      must('pod', 'policy', 'letters', '--allow', 'eu', ...owner),
+    );
+    expect(placed).to.contain('confirmed by every current pod host').and.to.contain('france/doomed');
   });
 });
