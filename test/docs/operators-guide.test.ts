@@ -379,6 +379,16 @@ describeLong("a cooperative's first 400 days @browser @ollama", function () {
   });
 
   it('a node with a stolen key is removed by name a day after it was switched off', async () => {
+    await year.run('Ann', 'export WATERSHED_GATEWAY=https://192.0.2.1:7443 WATERSHED_OWNER=./member-key');
+    set('OWNER', (await year.run('Ann', 'watershed pod key')).out);
+    await year.run('Ann', 'watershed ledger subscribe "$OWNER"');
+    await soon('the pod', () => year.run('Ann', 'watershed pod create letters --home eu/de --allow eu'));
+    await soon('the letters', () => year.run('Ann', 'echo From Berlin. | watershed pod write letters'));
+    await soon('the policy', () => year.run('Ann', 'watershed pod policy letters --no-allow'));
+    await soon('a sole replica on berlin', async () => {
+      const { out } = await year.run('Ann', 'watershed pod where letters');
+      expect(out.match(/^\S+(?=.* version)/gm)).to.deep.equal(['europe/berlin']);
+    });
     await year.stop('berlin');
     await year.skip(1);
     await year.expectOutage(chat, /europe\/chat.*berlin/);
@@ -400,6 +410,14 @@ describeLong("a cooperative's first 400 days @browser @ollama", function () {
     await year.skip(8);
     await passed('Confirm the removal of berlin');
     await year.liveUntil(340);
+  });
+
+  it('a pod that only the removed node stored is shown without contents', async () => {
+    year.open('Lost files');
+    expect((await year.quoted('Ann', 'watershed ledger accounts')).out).to.contain('Vic');
+    const { out } = await year.quoted('Ann', 'watershed ledger pods ACCOUNT', { ACCOUNT: '"$OWNER"' });
+    expect(out).to.match(/stored +0 /);
+    expect((await year.quoted('Ann', 'watershed pod list')).out).to.match(/letters.*no contents are stored/s);
   });
 
   it('an operator with a stolen key is removed, and the removal is confirmed', async () => {
