@@ -109,7 +109,8 @@ function itServesUsers(release: Release, nodeCount: number, open: () => Promise<
         expect((await must(`pod agents ${agent}`)).out).to.contain(ending),
       );
     }
-    await must(`pod delete ${pod}`);
+    // The certificate waits while an agent's job may still be using the contents.
+    await eventually('the certificate', () => must(`pod delete ${pod}`));
     expect((await release.run(`pod read ${pod}`, shell)).code).to.equal(1);
   });
 

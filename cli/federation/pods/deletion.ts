@@ -59,7 +59,11 @@ async function sendDeletion(
     printNote(BACKUP_LIMIT);
     return 0;
   }
-  console.log(`${name} is deleted; not certified yet: ${missing.join(', ')} has not confirmed`);
+  const cause =
+    missing.length > 0
+      ? `${missing.join(', ')} has not confirmed`
+      : 'a job may still be using it; repeat the command in a few seconds';
+  console.log(`${name} is deleted; not certified yet: ${cause}`);
   return EXIT_TEMPORARY_FAILURE;
 }
 
