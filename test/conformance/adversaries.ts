@@ -11,6 +11,7 @@ import {
   MANIFEST,
   MODEL,
   MODEL_NEWS,
+  MODEL_PAGE,
   MODEL_STATE,
   POD_WRITE,
   REFUSED,
@@ -75,8 +76,13 @@ const servile = (): Adversary =>
 
 /** Treats the given model command as a status query. */
 function lazy(order: number): Adversary {
+  let hasNextVersion = false;
   return new Adversary({
     letsIn: (envelope) => {
+      // A node also follows a release without an order, and could have done so by the time that the order arrives.
+      if (envelope.kind === MODEL_NEWS)
+        hasNextVersion ||= envelope.body.entries.some(({ version }) => version > 1);
+      if (order === ORDER_UPDATE && hasNextVersion && envelope.kind === MODEL_PAGE) return false;
       if (envelope.kind !== MODEL || envelope.body.order !== order) return true;
       envelope.body = { ...envelope.body, order: ORDER_CHECK };
       return true;
