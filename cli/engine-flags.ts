@@ -8,6 +8,6 @@ setFlagsFromString('--no-allocation-site-pretenuring');
 setFlagsFromString('--semi-space-growth-factor=16');
 
 // Inline only small functions. Each new kind of fault deoptimises functions, along with all code inlined in them.
-setFlagsFromString('--max-inlined-bytecode-size=120');
+// Do not lower --max-inlined-bytecode-size here: V8 aborts if it changes while a function is being optimised.
 setFlagsFromString('--max-inlined-bytecode-size-cumulative=200');
 setFlagsFromString('--max-inlined-bytecode-size-small=100');
