@@ -271,8 +271,12 @@ describe("the operator's guide @ollama", function () {
     const items = [...bill.matchAll(/UTC +(\d+) tokens/g)].map(([, tokens]) => Number(tokens));
     expect(items, bill).to.have.length(1);
     expect(bill).to.contain('bill matches');
-    const served = /served ([\d.]+) EUR/.exec((await step('ledger settle')).out)![1];
-    expect(Number(served), "lab's charge").to.be.closeTo((items[0]! * 0.002) / 1_000, 1e-9);
+    const settle = take('ledger settle');
+    // If the other bridge carried the request, its record arrives about a second later.
+    await eventually("lab's charge", async () => {
+      const served = /served ([\d.]+) EUR/.exec((await settle()).out)![1];
+      expect(Number(served)).to.be.closeTo((items[0]! * 0.002) / 1_000, 1e-9);
+    });
   });
 
   it('answers on the command line', async () => {

@@ -71,7 +71,9 @@ export function describeSettlements({ driver: { node } }: LiveNode): SettlementR
 function describe(held: AccountState, isLeft: boolean, cluster: string): SettlementReport {
   const { account, statements, remittances, arrears, notice } = held;
   const untilUs = statements.at(-1)?.wallUs ?? 0;
-  const entries = [...unsettledOf(held).entries.values()];
+  // A bridge can record one request twice, so the buffered entries are merged by id.
+  const buffered = held.unwritten.map((entry) => [entry.id, entry] as const);
+  const entries = [...new Map([...buffered, ...unsettledOf(held).entries]).values()];
   const sum = (isOver: boolean, isOwn: boolean): number =>
     entries
       .filter((entry) => entry.wallUs <= untilUs === isOver && (entry.isLeft === isLeft) === isOwn)

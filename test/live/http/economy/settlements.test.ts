@@ -5,6 +5,7 @@ import { json } from 'node:stream/consumers';
 import { expect } from 'chai';
 import express from 'express';
 import { checkPaymentIsNew, allocatePayment, reversePayment } from '../../../../cli/billing/debts.ts';
+import { accountsOf } from '../../../../core/economy/settlement/state.ts';
 import { routeSettlements, type SettlementReport } from '../../../../live/http/economy/settlements-http.ts';
 import {
   TradingClusters,
@@ -66,6 +67,19 @@ describe('settlement of debts between clusters (R2-9)', () => {
     expect(() => allocatePayment(reported!, 4 * REQUEST_MICROS)).to.throw(
       /owes 0.33 EUR under jointly signed statements/,
     );
+  });
+
+  it('counts usage that the bridge has not yet written, and counts it once', async () => {
+    const given = async () =>
+      (await readAs('operator 1 of spain')).settlements?.[0]?.running.givenMicros ?? 0;
+    const before = await given();
+    trade.serve('france', 'spain', 1);
+    const [account] = accountsOf(node.features.settlement!);
+    expect(account!.unwritten).to.have.length(1);
+    expect(await given()).to.equal(before + REQUEST_MICROS);
+    trade.rig.advance(2 * SECOND_US);
+    expect(account!.unwritten).to.deep.equal([]);
+    expect(await given()).to.equal(before + REQUEST_MICROS);
   });
 
   it('allocates a payment to the oldest months first, on top of earlier payments', () => {
