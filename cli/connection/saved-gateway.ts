@@ -87,7 +87,9 @@ async function namesTarget(command: Command): Promise<boolean> {
   const { ADDRESS_PATTERN, isNodeFolder } = await import('./targets.ts');
   const { folder, node } = command.opts<TargetOptions>();
   if (folder !== undefined) return true;
-  if (node !== undefined && (ADDRESS_PATTERN.test(node) || isNodeFolder(node))) return true;
+  if (node !== undefined && ADDRESS_PATTERN.test(node)) return true;
+  // Other commands read --node as a name, even if a node's folder has that name too.
+  if (node !== undefined && command.parent?.name() === 'model' && isNodeFolder(node)) return true;
   if (isTargetedByArgument(command, isNodeFolder)) return true;
   const federation = federationOptionOf(command);
   return federation !== undefined && command.getOptionValue(federation.attributeName()) !== undefined;

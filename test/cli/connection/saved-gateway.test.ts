@@ -75,6 +75,12 @@ describe('a gateway that is saved in a key folder', () => {
       expect(await gatewayOf(`${line} --key me`), line).to.equal(undefined);
   });
 
+  it("is used if --node takes only names, and the named node's folder is in the current one", async () => {
+    await must('node', 'init', 'paris', '--region', 'eu', '--address', '127.0.0.1');
+    for (const line of ['decisions', 'ledger settle'])
+      expect(await gatewayOf(`${line} --node paris --key me`), line).to.equal(SAVED);
+  });
+
   it('gives way to a federation on this machine, except in commands that cannot use one', async () => {
     mkdirSync('runs/live', { recursive: true });
     writeFileSync('runs/live/federation.json', '{ "nodes": [] }');
