@@ -6,6 +6,7 @@ import { expect } from 'chai';
 import express from 'express';
 import { checkPaymentIsNew, allocatePayment, reversePayment } from '../../../../cli/billing/debts.ts';
 import { accountsOf } from '../../../../core/economy/settlement/state.ts';
+import { describeRecordGaps } from '../../../../live/http/economy/settlement-gaps.ts';
 import { routeSettlements, type SettlementReport } from '../../../../live/http/economy/settlements-http.ts';
 import {
   TradingClusters,
@@ -80,6 +81,12 @@ describe('settlement of debts between clusters (R2-9)', () => {
     trade.rig.advance(2 * SECOND_US);
     expect(account!.unwritten).to.deep.equal([]);
     expect(await given()).to.equal(before + REQUEST_MICROS);
+  });
+
+  it('warns of partial figures at a bridge that the cluster record does not list', () => {
+    const unlisted = { ...live, driver: { node: { ...node, self: trade.rig.peer('mallory') } } };
+    expect(describeRecordGaps(live as never)).to.equal(null);
+    expect(describeRecordGaps(unlisted as never)).to.contain('may store only the usage that it carried');
   });
 
   it('allocates a payment to the oldest months first, on top of earlier payments', () => {
