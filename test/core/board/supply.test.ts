@@ -1,37 +1,50 @@
 import { expect } from 'chai';
 import { endorse } from '../../../core/board/batches.ts';
 import { Board } from '../../../core/board/board.ts';
+import { DAY_US } from '../../../core/board/shapes.ts';
 import { suppliedDocumentsOf } from '../../../core/board/supply.ts';
 import { genesisHash } from '../../../core/trust/genesis.ts';
 import { Identities } from '../../../sim/base/identities.ts';
 
 describe('the documents that a board supplies', () => {
-  it('name each former bridge with the date of the last record that dropped it', () => {
-    const ids = new Identities(1);
-    const [operator, a, b, c] = [...'oabc'].map((name) => ids.add(name));
-    const genesis = { cluster: 'france', region: 'eu', operators: [operator], threshold: 1 };
-    const signer = { ids, peer: operator, sign: (hash: string) => ids.mint(operator, hash) };
-    const batches = [[a, b], [b], [a, c], [c], [c]].map((bridges, i) => {
-      const record = {
-        genesis,
-        region: 'eu',
-        exports: [],
-        version: { epoch: 1, version: i + 1 },
-        bridges: bridges.map((peer) => ({ peer, region: 'eu', address: 'somewhere' })),
-      };
-      const terms = { genesis: genesisHash(ids, genesis), fromWallUs: i, untilWallUs: 100, record };
-      return endorse({ ...terms, admissions: [], peerings: [], revocations: [] }, signer);
-    });
-    const board = new Board(ids, { authority: () => genesis, wallUs: () => 10 });
+  const ids = new Identities(1);
+  const [operator, a, b, c] = [...'oabc'].map((name) => ids.add(name));
+  const genesis = { cluster: 'france', region: 'eu', operators: [operator], threshold: 1 };
+  const signer = { ids, peer: operator, sign: (hash: string) => ids.mint(operator, hash) };
+  /** Record `i` is signed at time `i`, and expires at `100 + i`. */
+  const batches = [[a, b], [b], [a, c], [c], [c]].map((bridges, i) => {
+    const record = {
+      genesis,
+      region: 'eu',
+      exports: [],
+      version: { epoch: 1, version: i + 1 },
+      bridges: bridges.map((peer) => ({ peer, region: 'eu', address: 'somewhere' })),
+    };
+    const terms = { genesis: genesisHash(ids, genesis), fromWallUs: i, untilWallUs: 100 + i, record };
+    return endorse({ ...terms, admissions: [], peerings: [], revocations: [] }, signer);
+  });
+
+  function formerBridgesAt(laterUs: number) {
+    let wallUs = 10;
+    const board = new Board(ids, { authority: () => genesis, wallUs: () => wallUs });
     board.merge({ cards: [], batches, partners: [], drafts: null });
-    const { formerBridges } = suppliedDocumentsOf(board, {
-      manifest: { id: c },
-      seeds: [],
-      models: [],
-    } as never);
-    expect(formerBridges).to.have.deep.members([
+    wallUs = laterUs;
+    board.prune();
+    return suppliedDocumentsOf(board, { manifest: { id: c }, seeds: [], models: [] } as never).formerBridges;
+  }
+
+  it('name each former bridge with the date of the last record that dropped it', () => {
+    expect(formerBridgesAt(10)).to.have.deep.members([
       { bridge: b, untilWallUs: 2 },
       { bridge: a, untilWallUs: 3 },
     ]);
+  });
+
+  it('name a former bridge until a year after the last record that lists it has expired', () => {
+    const lastUsOfB = 101 + 365 * DAY_US;
+    const namedAt = (wallUs: number) => formerBridgesAt(wallUs)?.map(({ bridge }) => bridge) ?? [];
+    expect(namedAt(lastUsOfB)).to.have.members([a, b]);
+    expect(namedAt(lastUsOfB + 1)).to.have.members([a]);
+    expect(namedAt(lastUsOfB + 2)).to.deep.equal([]);
   });
 });
