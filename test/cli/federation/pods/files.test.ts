@@ -24,6 +24,7 @@ import {
   removeFolder,
   until,
 } from '../../../live/support/pilot.ts';
+import { withStalledDownloads } from './support/stalled-downloads.ts';
 
 const CLI = fileURLToPath(new URL('../../../../cli/watershed.js', import.meta.url));
 const PARIS = 'france/paris';
@@ -56,9 +57,10 @@ describe('watershed pod with ordinary files', function () {
     removeFolder(folder);
   });
 
-  function argsOf(words: readonly string[], owner = 'owner'): string[] {
-    const at =
-      words[0] === 'show' ? [] : ['--federation', federation.nodes.find(({ name }) => name === PARIS)!.url];
+  const parisUrl = () => federation.nodes.find(({ name }) => name === PARIS)!.url;
+
+  function argsOf(words: readonly string[], owner = 'owner', url = parisUrl()): string[] {
+    const at = words[0] === 'show' ? [] : ['--federation', url];
     return [CLI, 'pod', ...words, '--owner', owner, ...at];
   }
 
@@ -83,13 +85,16 @@ describe('watershed pod with ordinary files', function () {
   });
 
   it('an interrupted download leaves no file', async () => {
-    const child = spawn(process.execPath, argsOf(['read', 'video', '--out', 'cut/river.mp4']), {
-      cwd: folder,
+    await withStalledDownloads(parisUrl(), async (url) => {
+      const args = argsOf(['read', 'video', '--out', 'cut/river.mp4'], 'owner', url);
+      const child = spawn(process.execPath, args, { cwd: folder });
+      const exit = once(child, 'exit');
+      await until(() => readdirSync(pathOf('cut')).length > 0);
+      const during = readdirSync(pathOf('cut'));
+      child.kill('SIGINT');
+      expect(during.join()).to.match(/^watershed-[\w-]+\.partial$/);
+      expect([await exit, readdirSync(pathOf('cut'))]).to.deep.equal([[null, 'SIGINT'], []]);
     });
-    await until(() => readdirSync(pathOf('cut')).length > 0);
-    expect(existsSync(pathOf('cut', 'river.mp4'))).to.equal(false);
-    child.kill('SIGINT');
-    expect([await once(child, 'exit'), readdirSync(pathOf('cut'))]).to.deep.equal([[null, 'SIGINT'], []]);
   });
 
   it('R6.2-3: the archive of a large file keeps its name, and matches the pod', () => {

@@ -34,6 +34,7 @@ import {
   until,
 } from '../../../live/support/pilot.ts';
 import { filesBelow } from './support/file-cluster.ts';
+import { withStalledDownloads } from './support/stalled-downloads.ts';
 
 const CLI = fileURLToPath(new URL('../../../../cli/watershed.js', import.meta.url));
 const DATE = new Date('2024-05-06T07:08:09Z');
@@ -70,15 +71,13 @@ describe('watershed pod with folders', function () {
     return Object.fromEntries(paths.map((path) => [relative(at(folder), path), readFileSync(path, 'utf8')]));
   }
 
-  const start = (verb: string, ...words: string[]) =>
-    spawn(
-      process.execPath,
-      [CLI, 'pod', verb, '--owner', 'owner', '--federation', federation.nodes[0]!.url, ...words],
-      { cwd: root },
-    );
+  const start = (url: string, verb: string, ...words: string[]) =>
+    spawn(process.execPath, [CLI, 'pod', verb, '--owner', 'owner', '--federation', url, ...words], {
+      cwd: root,
+    });
 
   async function run(verb: string, ...words: string[]) {
-    const child = start(verb, ...words);
+    const child = start(federation.nodes[0]!.url, verb, ...words);
     const [out, err, [status]] = await Promise.all([
       text(child.stdout),
       text(child.stderr),
@@ -253,10 +252,13 @@ describe('watershed pod with folders', function () {
     write('films', { b: 'b'.repeat(5.5e6) });
     await upload('films');
     mkdirSync(at('cut'));
-    const child = start('download-folder', 'films', 'cut');
-    await until(() => readdirSync(at('cut')).length === 2);
-    child.kill('SIGINT');
-    expect(await once(child, 'exit')).to.deep.equal([null, 'SIGINT']);
+    await withStalledDownloads(federation.nodes[0]!.url, async (url) => {
+      const child = start(url, 'download-folder', 'films', 'cut');
+      const exit = once(child, 'exit');
+      const hasBegun = await until(() => readdirSync(at('cut')).length === 2);
+      child.kill('SIGINT');
+      expect([hasBegun, await exit]).to.deep.equal([true, [null, 'SIGINT']]);
+    });
     expect(readdirSync(at('cut')).join()).not.to.include('partial');
     expect((await download('films', 'cut')).status).to.equal(0);
     expect(read('cut')['a'] === 'a'.repeat(5.5e6)).to.equal(true);
