@@ -4,7 +4,15 @@ import { ERROR_CODES, STAGES, REJECTION_REASONS } from '../../core/schema/outcom
 import { startFederation } from '../../live/pilot/federation.ts';
 import type { ResolvedScenario, ResolvedWorkload } from '../../sim/scenario/resolved.ts';
 import { World } from '../../sim/world/world.ts';
-import { ask, askUntil, makeFolder, removeFolder, sleep, threeClusters } from '../live/support/pilot.ts';
+import {
+  ask,
+  askUntil,
+  makeFolder,
+  removeFolder,
+  sleep,
+  threeClusters,
+  withLongTimeouts,
+} from '../live/support/pilot.ts';
 
 interface Question {
   readonly cluster: string;
@@ -127,7 +135,7 @@ describeRouting('simulated', async () => ({
 
 describeRouting('live', async () => {
   const folder = makeFolder();
-  const federation = await startFederation(threeClusters(), { folder });
+  const federation = await startFederation(withLongTimeouts(threeClusters()), { folder });
   const urlOf = (cluster: string): string =>
     federation.nodes.find(({ name, types }) => name.startsWith(`${cluster}/`) && types.includes('gateway'))!
       .url;

@@ -261,6 +261,11 @@ describe("the operator's guide @ollama", function () {
     secrets['API key'] = (await machines.run('Uma', 'echo "$OPENAI_API_KEY"')).out.trim();
     symlinkSync(join(ROOT, 'node_modules'), machines.path('Uma', 'node_modules'));
     writeFileSync(machines.path('Uma', 'chat.mjs'), guide.program);
+    // The partner's models arrive a few seconds after the peering. Looking one up costs nothing, unlike a repeated chat.
+    const PROGRAM = "import OpenAI from 'openai'; await new OpenAI().models.retrieve('lab/chat');";
+    await eventually('the imported model', () =>
+      machines.run('Uma', 'node --input-type=module -e "$PROGRAM"', { PROGRAM }),
+    );
     chat = take('chat.mjs');
     const { out, output } = await chat();
     expect(output).to.contain('Computed in lab.');
@@ -378,6 +383,7 @@ describe("the operator's guide @ollama", function () {
     await step('install', { CERTS });
     await step('sed');
     await step('kill', { PID: String(nodes.get('gpu')!.child.pid) });
+    await logged('gpu', '"msg":"reloaded"');
     const GATEWAY = await printed('--client');
     expect((await machines.run('Dora', 'watershed cluster sign', {}, 1)).output).to.contain('not match');
     await step('--save-gateway', { GATEWAY });

@@ -16,7 +16,7 @@ describe('R8.2-12: a sole operator loses the validator during an upgrade from 0.
     await pilot.found(lost, 'town');
     for (const node of [old, fresh]) await pilot.admit(node, lost);
     const shell = pilot.at(fresh);
-    await CURRENT.must('charter charter.json --ballot 6s --validator lost', shell);
+    await CURRENT.must('charter charter.json --ballot 15s --validator lost', shell);
     await CURRENT.must('charter charter.json --sign', shell);
     await lost.daemon!.stop('SIGKILL');
 

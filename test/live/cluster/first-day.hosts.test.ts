@@ -36,9 +36,11 @@ describe("the advice on a pilot's first day", function () {
   });
 
   it('notes a model name that the upstream does not list', async () => {
-    const { output } = await cli('node', 'status', paris.folder);
-    expect(output).to.contain('europe/assistant: up');
-    expect(output).to.match(/note: .* does not list "smolm2".* "smollm2:135m"/);
+    await eventually('the first probe', async () => {
+      const { output } = await cli('node', 'status', paris.folder);
+      expect(output).to.contain('europe/assistant: up');
+      expect(output).to.match(/note: .* does not list "smolm2".* "smollm2:135m"/);
+    });
   });
 
   it('suggests a tariff with an invitation, until there is one', async () => {

@@ -92,21 +92,35 @@ describe('a local live federation with one process per node', function () {
     expect(after!.isSealed).to.equal(true);
   });
 
-  it('reports a crashed process, and fails pending requests with UNKNOWN_OUTCOME at shutdown', async () => {
+  it('reports a crashed process', async () => {
     const lost: string[] = [];
     const federation = await startFederation(pairOfNodes(), {
       folder,
       onLost: (name, reason) => lost.push(`${name}: ${reason}`),
     });
     try {
-      const [url] = federation.gatewayUrls;
-      await askUntil(url!, { model: 'near', text: 'x' }, ({ status }) => status === 200);
       process.kill(federation.nodes[1]!.pid, 'SIGKILL');
-      const pending = ask(url!, { model: 'near', text: 'x' });
       expect(await until(() => lost.length > 0)).to.equal(true);
       expect(lost).to.deep.equal(['france/compute: its process ended']);
+    } finally {
       await federation.stop();
+    }
+  });
+
+  it('fails pending requests with UNKNOWN_OUTCOME at shutdown', async () => {
+    const federation = await startFederation(withLongTimeouts(pairOfNodes()), { folder });
+    const { pid } = federation.nodes[1]!;
+    try {
+      const [url] = federation.gatewayUrls;
+      await askUntil(url!, { model: 'near', text: 'x' }, ({ status }) => status === 200);
+      // A paused compute node keeps the request pending. A killed one would end it at the next connection attempt.
+      process.kill(pid, 'SIGSTOP');
+      const pending = ask(url!, { model: 'near', text: 'x' });
+      expect(await until(() => federation.source.frames.at(-1)?.open === 1)).to.equal(true);
+      const stopping = federation.stop();
       const { status, body } = await pending;
+      process.kill(pid, 'SIGCONT');
+      await stopping;
       expect(status).to.equal(504);
       expect(body).to.include({ code: 'UNKNOWN_OUTCOME', definite: false, retryable: true });
     } finally {
@@ -333,6 +347,7 @@ describe('a live pilot of three clusters in nine processes', function () {
         traffic.some(([f, t, count]) => f === from && t === to && count > 0),
       );
     expect(await until(() => sent(0, 1) && sent(1, 0))).to.equal(true);
+    await until(() => source.frames.at(-1)!.states.every((state) => state === 'up'));
     expect(source.frames.at(-1)!.states).to.deep.equal(Array(9).fill('up'));
     // Frames are written once a second, so a recent request appears only in the next one.
     const federated = (): number => source.frames.reduce((sum, { servedBy }) => sum + servedBy.federation, 0);
