@@ -1,4 +1,7 @@
-/** A pretrained language model behind the OpenAI API. `SMOLLM2_ONNX` may name a folder with an export, which replaces the download. */
+/**
+ * A pretrained language model behind the OpenAI API. `SMOLLM2_ONNX` may name a folder with an fp32 export, which replaces the
+ * download. An int4 export rounds its activations to 8 bits, so its probabilities vary by more than the tolerance.
+ */
 import { expect } from 'chai';
 import OpenAI from 'openai';
 import { Accelerator } from '../../live/devices/accelerator.ts';
