@@ -10,6 +10,7 @@ import { nameOfRequest } from '../ledger/names.ts';
 import { accountShape, crossingId, type Account } from '../ledger/settlement-documents.ts';
 import {
   accountBetween,
+  accountsOf,
   batchShape,
   batchVersionShape,
   isRemovedBridge,
@@ -121,7 +122,8 @@ export function recordCrossing(
   const id = nameOfRequest(step.node.pure, request).slice(0, 32);
   const dueUs = held.unwritten.length === 0 ? step.now.monoUs + WRITE_US : held.writeUs;
   held.unwritten.push({ id, isLeft, micros, wallUs: step.now.wallUs });
-  if (held.unwritten.length >= MAX_BATCH) writeEntries(step, held);
+  if (step.node.affiliation?.isStopping === true) flushEntries(step);
+  else if (held.unwritten.length >= MAX_BATCH) writeEntries(step, held);
   else held.writeUs = Math.min(held.writeUs, step.now.monoUs + WRITE_US);
   step.state!.nextUs = Math.min(step.state!.nextUs, held.writeUs);
   check?.(
@@ -129,6 +131,15 @@ export function recordCrossing(
     held.unwritten.length === 0 || Math.max(held.writeUs, step.state!.nextUs) <= dueUs,
     'a crossing is written late',
   );
+}
+
+/** Writes and replicates all buffered entries at once, because the node is about to stop. */
+export function flushEntries(step: SettlementStep): void {
+  if (step.state === null) return;
+  for (const held of accountsOf(step.state)) {
+    writeEntries(step, held);
+    sendEntries(step, held);
+  }
 }
 
 /** Writes pending entries. They extend the current batch until it is full, which keeps the record count low. */

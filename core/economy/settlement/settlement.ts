@@ -17,6 +17,7 @@ import {
   acceptRemittance,
 } from './remittances.ts';
 import {
+  flushEntries,
   sendEntries,
   syncEntriesWith,
   onEntriesSync,
@@ -226,6 +227,7 @@ export const settlement: Feature<Settlement, SettlementRecord> = {
   onRestored: restore,
   onReady: resume,
   onLeaving: handOverAccounts,
+  onStopping: flushEntries,
   holdings: settlementHoldings,
   nextWakeUs: ({ nextUs }) => nextUs,
   onWake: runDueWork,

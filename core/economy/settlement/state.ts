@@ -144,6 +144,10 @@ export function accountsOf({ accounts }: Settlement): AccountState[] {
   return [...accounts.keys()].sort(compareTexts).map((key) => accounts.get(key)!);
 }
 
+export function hasUnwrittenEntries(settlement: Settlement): boolean {
+  return accountsOf(settlement).some(({ unwritten }) => unwritten.length > 0);
+}
+
 /** Entries that are neither settled nor expired, by id, with the ids sorted. */
 export interface UnsettledEntries {
   readonly entries: ReadonlyMap<string, Entry>;

@@ -13,7 +13,7 @@ import {
   SETTLEMENT_STATUS,
   type SettlementPage,
 } from '../../../../core/economy/settlement/messages.ts';
-import { ANSWER, CROSS } from '../../../../core/schema/kinds.ts';
+import { ANSWER, CROSS, DRAIN } from '../../../../core/schema/kinds.ts';
 import { ENTRIES, ENTRIES_SYNC } from '../../../../core/economy/settlement/crossings.ts';
 import { withOperatorTerms } from '../../../../core/trust/genesis.ts';
 import { envelopeOf, SECOND_US } from '../../../support/rig.ts';
@@ -64,6 +64,25 @@ describe('settlement between clusters', () => {
     trade.months(3);
     expect(trade.statements('spain-1', 'france'), 'nothing is settled again').to.have.length(1);
   });
+
+  for (const moment of ['before', 'during'])
+    it(`R2-9: settles an answer that crosses ${moment} the drain of a clean stop`, () => {
+      const { rig } = trade;
+      const held: Envelope[] = [];
+      const isAnswer = ({ kind, from }: Envelope) => kind === ANSWER && from === rig.peer('spain-gpu');
+      if (moment === 'during') rig.drops = (envelope) => isAnswer(envelope) && held.push(copyEnvelope(envelope, new Envelope())) > 0;
+      trade.serve('france', 'spain');
+      rig.drops = () => false;
+      expect(held).to.have.length(moment === 'during' ? 1 : 0);
+      for (const node of ALL) rig.deliver(envelopeOf(DRAIN, rig.node(node).config.orderedBy[0], rig.peer(node), {}));
+      for (const envelope of held) rig.deliver(envelope);
+      rig.pump();
+      expect(openAt(), 'every bridge has a copy').to.deep.equal([1, 1, 1, 1]);
+      for (const node of ALL) rig.crash(node);
+      for (const node of ALL) rig.boot(node);
+      trade.months(2);
+      expect(owedToSpain()).to.equal(1);
+    });
 
   it('sends nothing about an account to a removed bridge that the cluster record still lists', () => {
     const { rig } = trade;
