@@ -12,7 +12,8 @@ describe('bridges that are stopped right after an answer', function () {
 
   const run = ({ hosts: [host] }: Cluster, ...words: string[]) =>
     eventually(words.join(' '), () => must(...words, ...host.gateway));
-  const asOperator = (cluster: Cluster, ...words: string[]) => run(cluster, ...words, '--key', cluster.keys[0]);
+  const asOperator = (cluster: Cluster, ...words: string[]) =>
+    run(cluster, ...words, '--key', cluster.keys[0]);
 
   it("keep the debt at both clusters, and the member's receipt", async () => {
     const door = await hosts.init('door', 'gateway,index,bridge');

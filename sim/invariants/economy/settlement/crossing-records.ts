@@ -10,8 +10,8 @@ export class CrossingRecordsCheck extends InternalCheck {
   readonly name = 'crossings-entered';
   readonly holds = ALWAYS;
   readonly promise =
-    'a bridge records every answer that crosses its border, with the serving cluster, the time and the price under their peering';
-  readonly watches = { handled: [ANSWER], sent: [ANSWER] } as const;
+    'a bridge records every answer that crosses its border, with the serving cluster, the time and the price under their peering, and buffers none before a clean stop';
+  readonly watches = { handled: [ANSWER], sent: [ANSWER], ticks: true } as const;
   /** The event in which a bridge last received an answer, and the sender. If it resends the answer later, it has the record. */
   private broughtIn = -1;
   private broughtBy = -1;
@@ -31,6 +31,18 @@ export class CrossingRecordsCheck extends InternalCheck {
     const isServed = sink !== undefined && sink.cluster !== bridge.cluster;
     if (isServed) this.check(world, bridge, sink, true, body);
     else if (source.cluster !== bridge.cluster) this.check(world, bridge, source, false, body);
+  }
+
+  /** A draining node may stop at any moment. */
+  override onTick(world: World): void {
+    for (const { node, spec, adversary } of world.own) {
+      if (node.affiliation?.isStopping !== true || adversary !== null) continue;
+      for (const { unwritten } of node.features.settlement?.accounts.values() ?? []) {
+        this.checked++;
+        if (unwritten.length > 0)
+          this.violate(world, `${spec.name} would lose records of usage at a clean stop`);
+      }
+    }
   }
 
   private check(world: World, bridge: Machine, other: Machine, isServed: boolean, answer: Answer): void {

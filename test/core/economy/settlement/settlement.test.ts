@@ -70,11 +70,13 @@ describe('settlement between clusters', () => {
       const { rig } = trade;
       const held: Envelope[] = [];
       const isAnswer = ({ kind, from }: Envelope) => kind === ANSWER && from === rig.peer('spain-gpu');
-      if (moment === 'during') rig.drops = (envelope) => isAnswer(envelope) && held.push(copyEnvelope(envelope, new Envelope())) > 0;
+      if (moment === 'during')
+        rig.drops = (envelope) => isAnswer(envelope) && held.push(copyEnvelope(envelope, new Envelope())) > 0;
       trade.serve('france', 'spain');
       rig.drops = () => false;
       expect(held).to.have.length(moment === 'during' ? 1 : 0);
-      for (const node of ALL) rig.deliver(envelopeOf(DRAIN, rig.node(node).config.orderedBy[0], rig.peer(node), {}));
+      for (const node of ALL)
+        rig.deliver(envelopeOf(DRAIN, rig.node(node).config.orderedBy[0], rig.peer(node), {}));
       for (const envelope of held) rig.deliver(envelope);
       rig.pump();
       expect(openAt(), 'every bridge has a copy').to.deep.equal([1, 1, 1, 1]);

@@ -110,6 +110,23 @@ describe('settlement invariants', () => {
     ]);
   });
 
+  it('crossings-entered detects records that a clean stop would lose', () => {
+    const invariant = new CrossingRecordsCheck(new Lineage());
+    const { node } = world.machines.find(({ spec }) => spec.name === 'france/bridge-1')!;
+    const [account] = node.features.settlement!.accounts.values();
+    account.unwritten.push({ id: 'buffered', isLeft: true, micros: 1, wallUs: 0 });
+    invariant.onTick(world);
+    expect(invariant.violated, 'while it runs').to.equal(0);
+    const { affiliation } = node;
+    node.affiliation = { ...affiliation!, isStopping: true };
+    invariant.onTick(world);
+    node.affiliation = affiliation;
+    account.unwritten.pop();
+    expect(invariant.breaches.map(({ what }) => what)).to.deep.equal([
+      'france/bridge-1 would lose records of usage at a clean stop',
+    ]);
+  });
+
   it('settlements-true detects a settlement above the cost of the work, and conflicting statements', () => {
     const invariant = new StatementAgreementCheck(new Lineage());
     invariant.onTick(world);
