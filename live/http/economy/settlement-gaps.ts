@@ -1,8 +1,12 @@
 /** Finds the reasons why a bridge may lack some of its cluster's records of usage between clusters (R2-10). */
 import { accountsOf, replicasOf } from '../../../core/economy/settlement/state.ts';
+import { SECOND_US } from '../../../core/kernel/time.ts';
 import { isRemoved } from '../../../core/trust/genesis.ts';
 import type { LiveNode } from '../../node/live-node.ts';
 import { rosterOf } from '../../node/roster.ts';
+
+/** Other bridges resend unacknowledged records every five seconds, so this allows for one lost attempt. */
+const CATCH_UP_US = 10 * SECOND_US;
 
 /** Returns null if no reason is known. The node must be a bridge. */
 export function describeRecordGaps(live: LiveNode): string | null {
@@ -23,11 +27,22 @@ export function describeRecordGaps(live: LiveNode): string | null {
       ? []
       : [`they come from ${live.config.name}, which may store only the usage that it carried`]),
   ];
+  if (isCatchingUp(live))
+    gaps.push(
+      `${live.config.name} has just started, and may not yet have the usage that other bridges carried`,
+    );
   if (absent.length > 0 && accounts.every(({ statements }) => statements.length === 0))
     gaps.push(
       'a new bridge needs up to a minute to fetch earlier statements from a partner that it can reach',
     );
   return gaps.length === 0 ? null : gaps.join(', and ');
+}
+
+function isCatchingUp({ driver }: LiveNode): boolean {
+  const { bridge, membership, self } = driver.node;
+  const listed = bridge!.directory.entries.get(bridge!.agreements.own)?.record.bridges ?? [];
+  if (listed.every(({ peer }) => peer === self)) return false;
+  return driver.readClocks().monoUs < (membership?.startedUs ?? 0) + CATCH_UP_US;
 }
 
 /** Returns the names of the removed and dead bridges. A bridge that left has handed its records over. */

@@ -26,7 +26,7 @@ describe('settlement of debts between clusters (R2-9)', () => {
   const app = express();
   const node = trade.rig.node('spain-1');
   const live = {
-    driver: { node },
+    driver: { node, readClocks: () => ({ monoUs: Infinity }) },
     config: { name: 'spain-1' },
     ids: node.pure,
     names: new Map(),
@@ -84,7 +84,10 @@ describe('settlement of debts between clusters (R2-9)', () => {
   });
 
   it('warns of partial figures at a bridge that the cluster record does not list', () => {
-    const unlisted = { ...live, driver: { node: { ...node, self: trade.rig.peer('mallory') } } };
+    const unlisted = {
+      ...live,
+      driver: { ...live.driver, node: { ...node, self: trade.rig.peer('mallory') } },
+    };
     expect(describeRecordGaps(live as never)).to.equal(null);
     expect(describeRecordGaps(unlisted as never)).to.contain('may store only the usage that it carried');
   });
