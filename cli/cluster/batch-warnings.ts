@@ -1,7 +1,10 @@
-/** Describes the service that a cluster would lose by signing a batch. */
+/** Describes the service or income that a cluster would lose by signing a batch. */
+import type { Board } from '../../core/board/board.ts';
 import { relationsOf } from '../../core/board/relations.ts';
 import type { RenewalAgenda } from '../../core/board/renewal.ts';
 import type { BatchTerms } from '../../core/board/shapes.ts';
+import type { PeeringTerms } from '../../core/schema/border-documents.ts';
+import { formatAmount } from '../../live/client/amount-text.ts';
 
 export function findBatchWarnings(agenda: RenewalAgenda, terms: BatchTerms): string[] {
   const { board } = agenda;
@@ -19,5 +22,28 @@ export function findBatchWarnings(agenda: RenewalAgenda, terms: BatchTerms): str
     warnings.push(
       `this drops the last bridge, which cuts the cluster off from ${partners.join(', ')}. To stay connected, admit another bridge.`,
     );
-  return warnings;
+  return [...warnings, ...terms.peerings.flatMap((peering) => findDroppedPrices(board, peering))];
+}
+
+/** New terms replace the earlier ones completely, so an offer without a price makes the service free. */
+function findDroppedPrices(board: Board, offer: PeeringTerms): string[] {
+  const other = offer.left.genesis === board.genesis ? offer.right : offer.left;
+  const current = relationsOf(board).find(
+    ({ genesis, isPeered }) => isPeered && genesis === other.genesis,
+  )?.peering;
+  if (!current?.price) return [];
+  const { currency } = current.price;
+  return [offer.left, offer.right]
+    .filter(
+      ({ genesis, exports }) =>
+        exports.length > 0 && priceOf(offer, genesis) === 0 && priceOf(current, genesis) > 0,
+    )
+    .map(
+      ({ cluster, genesis }) =>
+        `these terms make ${cluster}'s models free of charge, instead of ${formatAmount(priceOf(current, genesis), currency)} per 1,000 tokens. To keep a price, offer terms with --price.`,
+    );
+}
+
+function priceOf({ left, price }: PeeringTerms, server: string): number {
+  return (left.genesis === server ? price?.leftMicros : price?.rightMicros) ?? 0;
 }

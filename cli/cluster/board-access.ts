@@ -26,6 +26,7 @@ import {
 import { readState, writeState } from '../../live/cluster/state-file.ts';
 import { callAdmin, NodeNotRunning } from '../../live/folder/admin-socket.ts';
 import { readDocuments } from '../../live/folder/documents.ts';
+import { findAnsweringGateway } from '../connection/answering-gateway.ts';
 import { UsageError } from '../terminal/usage.ts';
 import { readKey } from './operator-keys.ts';
 import { type LiveBoard, liveBoard } from '../../live/cluster/live-board.ts';
@@ -49,10 +50,17 @@ export type Call = (route: '' | '/invitations' | '/partners', body?: object) => 
 /** --folder wins, because --gateway may come from the environment. */
 export function boardAccessOf({ gateway, folder, key }: AccessOptions): Call {
   if (folder !== undefined) return (route, body) => callFolder(folder, route, body);
-  if (gateway === undefined)
+  if (gateway === undefined) {
+    // A missing key folder is the likelier cause, because it may hold a saved gateway.
+    if (key !== undefined) readKey(key);
     throw new UsageError("give a gateway of the cluster with --gateway, or a node's folder on this machine");
+  }
   const identity = readKey(key);
-  return (route, body) => callGateway(gateway, identity, `/v1/cluster${route}`, body);
+  let chosen: string | undefined;
+  return async (route, body) => {
+    chosen ??= await findAnsweringGateway(gateway);
+    return callGateway(chosen, identity, `/v1/cluster${route}`, body);
+  };
 }
 
 async function callGateway(url: string, key: Identity, path: string, body?: object): Promise<Fields> {

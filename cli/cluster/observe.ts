@@ -7,6 +7,7 @@ import { createLogin, endLogins, fetchSurvey } from '../../live/recording/operat
 import { exportScenario } from '../../live/recording/scenario-export.ts';
 import { LINK_MS } from '../../live/ops/sessions.ts';
 import { MIN_ANSWERS } from '../../live/recording/traffic-log.ts';
+import { findAnsweringGateway } from '../connection/answering-gateway.ts';
 import { ClusterClient, keyFolder, type ClusterOptions } from '../connection/cluster-client.ts';
 import { checkOutput, writeOutput } from '../terminal/files.ts';
 import { counted, printLine } from '../terminal/lines.ts';
@@ -68,7 +69,8 @@ export async function findNodeUrl(options: ObserveOptions): Promise<string> {
     throw new UsageError(
       "--node cannot be combined with --gateway here; give that node's own user port with --gateway",
     );
-  return urlOf(options.gateway ?? (await new ClusterClient(options).first()).url).origin;
+  if (options.gateway !== undefined) return urlOf(await findAnsweringGateway(options.gateway)).origin;
+  return urlOf((await new ClusterClient(options).first()).url).origin;
 }
 
 /** Runs `act` at the first node that responds, and returns the exit code. */

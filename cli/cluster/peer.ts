@@ -9,6 +9,7 @@ import { ClusterError, DAY_US, fingerprintOf } from '../../core/board/shapes.ts'
 import { parseAmount } from '../../formats/amounts.ts';
 import { escapeControls, printError, printLine } from '../terminal/lines.ts';
 import { UsageError } from '../terminal/usage.ts';
+import { findAnsweringGateway } from '../connection/answering-gateway.ts';
 import { boardAccessOf, BoardView, type AccessOptions, type Call } from './board-access.ts';
 import { describePeering, printItem } from './item-text.ts';
 import { readLine } from './membership.ts';
@@ -130,8 +131,9 @@ async function callBridge(
   let problem: unknown = new ClusterError(
     'the cluster has no bridge; add the bridge role to a node, and then run `watershed cluster sign`',
   );
+  const relay = await findAnsweringGateway(options.gateway!);
   for (const bridge of board.record?.bridges ?? []) {
-    const gateway = `${options.gateway!.replace(/\/+$/, '')}/v1/members/${board.ids.idOf(bridge.peer)}`;
+    const gateway = `${relay.replace(/\/+$/, '')}/v1/members/${board.ids.idOf(bridge.peer)}`;
     try {
       return await boardAccessOf({ ...options, gateway })(...call);
     } catch (error) {

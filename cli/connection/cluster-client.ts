@@ -47,10 +47,13 @@ export class ClusterClient {
     this.node = node;
     this.reader = !/^\d+$/.test(key) && hasIdentity(key) ? readIdentity(key) : null;
     this.gateways = node !== undefined && AN_ADDRESS.test(node) ? null : gatewaysIn(dir);
-    if (this.gateways !== null) {
-      this.nodes = this.asked = [];
+    const requireKey = (): void => {
       if (this.reader === null && !/^\d+$/.test(key))
         throw new UsageError(`--key ${key}: there is no key in this folder`);
+    };
+    if (this.gateways !== null) {
+      this.nodes = this.asked = [];
+      requireKey();
       return;
     }
     const folder = folderOf(dir);
@@ -60,10 +63,13 @@ export class ClusterClient {
       this.asked = [{ name: node, types: [], url: node }];
       return;
     }
-    if (nodes === null)
+    if (nodes === null) {
+      // A missing key folder is the likelier cause, because it may hold a saved gateway.
+      if (dir === undefined) requireKey();
       throw new UsageError(
         `no live federation runs in ${dir ?? `${RUNS}/`}; start one with watershed live <file>, or name a gateway with --gateway`,
       );
+    }
     const cluster = node ?? clusterOf(nodes[0]!);
     this.nodes = nodes;
     this.asked = nodes.filter((one) => one.name === node || clusterOf(one) === cluster);

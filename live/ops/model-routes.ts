@@ -280,7 +280,7 @@ function checkCrossings(query: Query, peering: PeeringView): Path['obstacles'][]
     const isTemporary = state === 'down' && withRole(query, 'bridge').length > 0;
     return [[{ rule: 'peering', cause, remedy, absent, isIntended: state === 'suspended', isTemporary }]];
   }
-  const remedy = `Ask the operators of ${name} to run \`watershed node status\` and \`watershed settings\`.`;
+  const remedy = `Ask the operators of ${name} to run \`watershed node status\` and \`watershed settings\`. If the peering has a mistyped name, offer new terms: \`watershed cluster peer ${shellWord(name)} --import MODEL\`, with the other terms that \`watershed cluster peer\` shows.`;
   const crossings: Path['obstacles'][] = [];
   for (const bridge of withRole(query, 'bridge').filter(isUp)) {
     if (bridge.report === null) crossings.push(null);

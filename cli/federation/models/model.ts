@@ -5,7 +5,7 @@ import { CallFailed, readCard } from '../../../live/client/caller.ts';
 import type { ListedModel, ListedVersion } from '../../../live/http/models/listed-models.ts';
 import { Publisher } from '../../../live/client/publisher.ts';
 import { addressOf } from '../../../live/node/model-sync.ts';
-import { printError, counted, escapeControls, printLine } from '../../terminal/lines.ts';
+import { printError, counted, escapeControls, printLine, printNote } from '../../terminal/lines.ts';
 import { targetFlag, printCommand } from './hints.ts';
 import { findEmptyRegions, splitPurpose } from './inspect.ts';
 import { printModelList } from './list.ts';
@@ -62,6 +62,9 @@ class ModelCommands {
   }
 
   list(isJson = false): Promise<void> {
+    const { node } = this.where;
+    if (node !== undefined && !this.nodes.all.some(({ url }) => url === node))
+      printNote(`this list covers every node, so --node ${escapeControls(node)} has no effect.`);
     return printModelList(this.nodes, isJson);
   }
 

@@ -9,6 +9,7 @@ import { OwnNode } from '../../../live/client/own-node.ts';
 import type { PodAbsence } from '../../../live/node/pod-counts.ts';
 import { findRunningFederation, readNodes } from '../../../live/pilot/federation-file.ts';
 import { printError, counted, printLine } from '../../terminal/lines.ts';
+import { findAnsweringGateway } from '../../connection/answering-gateway.ts';
 import { gatewaysAt } from '../../connection/owner.ts';
 import { ADDRESS_PATTERN, matchesNodeName, isNodeFolder } from '../../connection/targets.ts';
 import { EXIT_TEMPORARY_FAILURE, UsageError } from '../../terminal/usage.ts';
@@ -177,7 +178,7 @@ async function findOperatorKey(at: string | undefined, url: string): Promise<str
 
 /** All pod hosts of a local federation, or those of the cluster of the node at a URL. */
 async function findHosts(at: string | undefined, reader: Identity | null): Promise<Host[]> {
-  const gateway = isAddress(at) ? gatewaysAt(at)[0]! : '';
+  const gateway = isAddress(at) ? await findAnsweringGateway(gatewaysAt(at).join()) : '';
   const hosts = isAddress(at)
     ? ((await readFrom(gateway, '/v1/pod-hosts', reader))['hosts'] as Host[] | undefined)
     : readNodes(folderAt(at))!.filter(({ types }) => types.includes('pod-host'));
