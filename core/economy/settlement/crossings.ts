@@ -135,11 +135,10 @@ export function recordCrossing(
 
 /** Writes and replicates all buffered entries at once, because the node is about to stop. */
 export function flushEntries(step: SettlementStep): void {
-  if (step.state === null) return;
-  for (const held of accountsOf(step.state)) {
-    writeEntries(step, held);
-    sendEntries(step, held);
-  }
+  const { state } = step;
+  if (state === null) return;
+  for (const held of accountsOf(state)) writeEntries(step, held);
+  state.nextUs = step.now.monoUs;
 }
 
 /** Writes pending entries. They extend the current batch until it is full, which keeps the record count low. */

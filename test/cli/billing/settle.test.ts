@@ -6,7 +6,7 @@ import { fileURLToPath } from 'node:url';
 import { expect } from 'chai';
 import { startFederation, type Federation } from '../../../live/pilot/federation.ts';
 import { loadScenario } from '../../../sim/run/load.ts';
-import { makeFolder, removeFolder, until } from '../../live/support/pilot.ts';
+import { askUntil, makeFolder, removeFolder, until } from '../../live/support/pilot.ts';
 import { describeLong } from '../../support/long.ts';
 
 const CLI = fileURLToPath(new URL('../../../cli/watershed.js', import.meta.url));
@@ -87,5 +87,30 @@ describeLong('watershed ledger settle', function () {
     expect(await ledger('settle germany 0.25EUR --reference 32')).to.contain('0.25 EUR received from');
     // Germany may not have received it yet, because only one bridge of each cluster contacts the peer.
     expect(await says('--node france', /settlement germany +0\.00 +0\.75/)).to.equal(true);
+  });
+
+  it('keeps the charge for an answer that came just before the federation stopped', async () => {
+    const scenario = loadScenario(join(folder, 'two.yaml'));
+    await federation.stop();
+    removeFolder(join(folder, 'live'));
+    federation = await startFederation(scenario, { folder: join(folder, 'live') });
+    const question = { model: MODEL, text: 'water', regions: ['eu'] };
+    const { body } = await askUntil(nodeOf('germany/door').url, question, ({ status }) => status === 200);
+    await federation.stop();
+    federation = await startFederation(scenario, { folder: join(folder, 'live') });
+
+    const micros = body['tokens'].context * 1_000_000;
+    for (const [cluster, side] of [
+      ['france', 'givenMicros'],
+      ['germany', 'takenMicros'],
+    ]) {
+      const isKept = async (): Promise<boolean> => {
+        const [{ running, disputed, statements }] = JSON.parse(
+          await ledger(`settle --json --node ${cluster}`),
+        ).debts;
+        return [running, disputed, ...statements].reduce((sum, one) => sum + one[side], 0) === micros;
+      };
+      expect(await until(isKept, 30_000), cluster).to.equal(true);
+    }
   });
 });

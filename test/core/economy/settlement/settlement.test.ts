@@ -79,6 +79,7 @@ describe('settlement between clusters', () => {
         rig.deliver(envelopeOf(DRAIN, rig.node(node).config.orderedBy[0], rig.peer(node), {}));
       for (const envelope of held) rig.deliver(envelope);
       rig.pump();
+      rig.advance(SECOND_US / 1_000);
       expect(openAt(), 'every bridge has a copy').to.deep.equal([1, 1, 1, 1]);
       for (const node of ALL) rig.crash(node);
       for (const node of ALL) rig.boot(node);
