@@ -72,7 +72,7 @@ export class ProbingCheck extends InternalCheck {
 
   override onHandled(world: World, envelope: Handled<ProbingCheck>): void {
     this.settle(world);
-    const { kind, from, to, origin, n } = envelope;
+    const { kind, from, to, origin, originBoot, n } = envelope;
     const machine = world.machines[to];
     const { membership, bootCount } = machine.node;
     const { probeUs } = machine.node.config.parameters;
@@ -82,11 +82,11 @@ export class ProbingCheck extends InternalCheck {
     else if (kind === kinds.PING_REQ) {
       const { target } = envelope.body;
       if (origin !== from) return;
-      this.indirectProbes.set(keyOf(to, origin, n), { node: to, membership, atUs: world.nowUs });
+      this.indirectProbes.set(keyOf(to, origin, originBoot, n), { node: to, membership, atUs: world.nowUs });
       if (isMember(world, machine, membership, target))
         this.due = { event, node: to, membership, kind: kinds.PING, to: target, n };
     } else if (origin !== to) {
-      const asked = this.indirectProbes.get(keyOf(to, origin, n));
+      const asked = this.indirectProbes.get(keyOf(to, origin, originBoot, n));
       // After a probe period, both the requester and the relay have given up.
       const isAwaited =
         asked?.membership === membership &&
@@ -96,7 +96,7 @@ export class ProbingCheck extends InternalCheck {
         this.due = { event, node: to, membership, kind: kinds.ACK, to: origin, n };
     } else {
       const round = this.rounds[to];
-      if (round?.membership !== membership || round.n !== n || envelope.originBoot !== bootCount) return;
+      if (round?.membership !== membership || round.n !== n || originBoot !== bootCount) return;
       if (kind === kinds.NACK) round.nacks = Math.min(round.relays, round.nacks + 1);
       else if (
         !round.isAnswered &&
@@ -109,11 +109,12 @@ export class ProbingCheck extends InternalCheck {
     }
   }
 
-  override onSent(world: World, { kind, from, to, origin, n }: Envelope): void {
+  override onSent(world: World, { kind, from, to, origin, originBoot, n }: Envelope): void {
     const { due } = this;
     if (due?.kind === kind && due.node === from && due.to === to && due.n === n) this.due = null;
     if (kind === kinds.ACK || kind === kinds.NACK) {
-      if (origin !== from && this.indirectProbes.size > 0) this.indirectProbes.delete(keyOf(from, origin, n));
+      if (origin !== from && this.indirectProbes.size > 0)
+        this.indirectProbes.delete(keyOf(from, origin, originBoot, n));
       return;
     }
     const machine = world.machines[from];
@@ -291,6 +292,7 @@ function isMember(world: World, machine: Machine, { table }: Membership, peer: n
   return row >= 0 && world.stepper.clockOf(machine).wallUs < table.untilWallUsAt(row);
 }
 
-function keyOf(node: number, origin: number, n: number): string {
-  return `${node} ${origin} ${n}`;
+/** Identifies an indirect probe at a relay. The key includes the boot because sequence numbers restart at each boot. */
+function keyOf(node: number, origin: number, originBoot: number, n: number): string {
+  return `${node} ${origin} ${originBoot} ${n}`;
 }

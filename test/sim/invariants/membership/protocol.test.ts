@@ -2,6 +2,7 @@ import { expect } from 'chai';
 import { ALIVE, DEAD, SUSPECT } from '../../../../core/membership/member.ts';
 import { LOADING } from '../../../../core/node/node-state.ts';
 import {
+  ACK,
   FIND_MEMBERS,
   NOTE_DEAD,
   NOTE_SUSPECTED,
@@ -128,6 +129,30 @@ describe('member-probing', () => {
     const { wallUs } = world.stepper.clockOf(world.machines[FRANCE_FRONT]);
     world.nowUs += table.untilWallUsAt(table.find(FRANCE_COMPUTE)) - wallUs;
     expect(probed()).to.deep.equal([]);
+  });
+
+  it('requires a relay to forward only an ACK for the same boot of the requester', () => {
+    // Sequence numbers restart at each boot, so a delayed ACK can carry the number of a newer indirect probe.
+    const afterAckFor = (originBoot: number): string[] => {
+      const { world, lineage } = createStage();
+      const invariant = new ProbingCheck(lineage);
+      const id = { origin: US_FRONT, originBoot: 2, n: 85 };
+      invariant.onHandled(
+        world,
+        envelopeOf(PING_REQ, US_FRONT, FRANCE_FRONT, { target: FRANCE_COMPUTE }, id),
+      );
+      invariant.onSent(world, envelopeOf(PING, FRANCE_FRONT, FRANCE_COMPUTE, { items: [] }, id));
+      world.events++;
+      invariant.onHandled(
+        world,
+        envelopeOf(ACK, FRANCE_COMPUTE, FRANCE_FRONT, { items: [] }, { ...id, originBoot }),
+      );
+      world.events++;
+      invariant.onTick(world);
+      return reported(invariant);
+    };
+    expect(afterAckFor(2)).to.deep.equal(['france/front does not answer us-east/front when it is asked to']);
+    expect(afterAckFor(1)).to.deep.equal([]);
   });
 
   it('detects early probes and accepts probes on schedule', () => {
