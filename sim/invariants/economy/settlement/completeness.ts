@@ -202,8 +202,12 @@ export class SettlementCompletenessCheck extends Guarantee {
     const others = [right, ...(this.sources.get(readKey) ?? [])].map(
       (one) => this.enteredBy(one, account).entries,
     );
+    // An earlier statement goes unchecked if its signer crashes before storing it.
+    const earlier = new Set(
+      [...held.settled].flatMap(([one, its]) => (one < number ? its.map(({ id }) => id) : [])),
+    );
     for (const [id, entry] of sides[0]) {
-      if (settled.has(id) || !isDue(entry)) continue;
+      if (settled.has(id) || earlier.has(id) || !isDue(entry)) continue;
       if (!others.every((side) => isAlike(side.get(id), entry) && isDue(side.get(id)!))) continue;
       complain('lacks an item that both bridges recorded');
       return;

@@ -199,6 +199,9 @@ describe('settlement invariants', () => {
     expect(judge(pages)).to.deep.equal([]);
     const [first, ...others] = pages.flat();
     expect(judge([others]).join()).to.match(/lacks an item that both bridges recorded$/);
+    held.settled.set(statement.number - 1, [first!]);
+    expect(judge([others]), 'a signer that crashed settled the item earlier').to.deep.equal([]);
+    held.settled.delete(statement.number - 1);
     const countersigner = statement.signatures[1]!.bridge;
     const uninformed = world.machines.findIndex((one) => writtenAccounts(one).length === 0);
     expect(judge([others], [countersigner]).join()).to.match(/lacks an item that both bridges recorded$/);
