@@ -201,8 +201,9 @@ export class AdmissionProtocolCheck extends InternalCheck {
       );
   }
 
-  private termOf({ settlements, nowUs }: World, machine: Machine): string {
-    return JSON.stringify(settlements.termAt(machine, WALL_EPOCH_US + nowUs));
+  /** A change of operators takes effect at a sponsor when its own clock reaches the date. */
+  private termOf({ settlements, stepper }: World, machine: Machine): string {
+    return JSON.stringify(settlements.termAt(machine, stepper.clockOf(machine).wallUs));
   }
 }
 
