@@ -143,6 +143,8 @@ export class AdmissionProtocolCheck extends InternalCheck {
     const { membership, affiliation } = machine.node;
     const isThere = membership !== null && (affiliation?.leaving ?? null) === null;
     if (ticket?.sponsor !== from || ticket.startCount !== machine.startCount || !isThere) return;
+    // A dishonest applicant can replace its own ticket with a forged application, which checks do not see.
+    if (world.machines[ticket.subject].adversary !== null) return;
     this.checked++;
     const isPresent = this.termOf(world, machine) === ticket.term;
     // A removed operator may not know of the removal yet.

@@ -111,6 +111,10 @@ describe('invariants for operator orders', () => {
       return invariant.violated;
     };
     invariant.onSent(world, envelopeOf(PENDING, FRANCE_FRONT, FRANCE_COMPUTE, body));
+    const applicant = world.machines[FRANCE_COMPUTE];
+    applicant.adversary = {} as never;
+    expect(refuse('t'), 'a forger may have replaced its own application').to.equal(0);
+    applicant.adversary = null;
     expect([refuse('another'), refuse('t')]).to.deep.equal([0, 1]);
     expect(reported(invariant)[0]).to.match(/has forgotten the ticket that it issued to france\/compute/);
     const expire = (): void =>
