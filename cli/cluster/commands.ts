@@ -118,7 +118,8 @@ export function addClusterCommands(program: CliCommand): CliCommand {
       'The certificate must match the hash in the line from `cluster invite --client`.',
     )
     .addOption(gatewayOption())
-    .examples('cluster certificate > gateway.pem')
+    .addOption(new Option('--key <dir>', 'key folder with a saved gateway').env('WATERSHED_KEY'))
+    .examples('cluster certificate > gateway.pem', 'cluster certificate --key ./my-key > gateway.pem')
     .action(action('certificate'));
 
   withAdmission(

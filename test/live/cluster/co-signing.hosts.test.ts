@@ -140,6 +140,14 @@ describe('signing ledger entries and charters on the board', function () {
     expect(await connect({ gateway: line.slice(0, 50), key: ann }).catch(String)).to.contain('whole line');
   });
 
+  it('prints the certificate of a saved gateway', async () => {
+    const line = (await must('cluster', 'invite', paris.folder, '--client')).out.trim();
+    const key = join(hosts.root, 'with-gateway');
+    await must('cluster', 'key', key, '--save-gateway', line);
+    const { out } = await must('cluster', 'certificate', '--key', key);
+    expect(out.replace(/\s/g, '')).to.equal(readFileSync(paris.ca, 'utf8').replace(/\s/g, ''));
+  });
+
   it('creates no folder if `node start` gets a damaged invitation or a misplaced option', () => {
     const folder = join(hosts.root, 'metz');
     const start = [paris.program, 'node', 'start', folder, '--region', 'eu', '--address', 'none'];
