@@ -158,7 +158,10 @@ function addLedgerCommands(program: CliCommand): void {
       'three-letter currency code for the first tariff; a currency other than EUR also needs --fixed and --block',
     )
     .option('--fixed <amount>', 'monthly fee per account, e.g. 3.50EUR')
-    .option('--lifeline <n>', 'free requests per account per day; under load, these are rejected last')
+    .option(
+      '--lifeline <n>',
+      'free requests per account per day, normally at least 20; under load, these are rejected last',
+    )
     .option(
       '--block <price>',
       'price per 1,000 tokens (repeatable): 100000=0.002EUR applies up to 100,000 tokens a month, and a plain 0.004EUR applies beyond that',
