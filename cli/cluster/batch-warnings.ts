@@ -22,26 +22,30 @@ export function findBatchWarnings(agenda: RenewalAgenda, terms: BatchTerms): str
     warnings.push(
       `this drops the last bridge, which cuts the cluster off from ${partners.join(', ')}. To stay connected, admit another bridge.`,
     );
-  return [...warnings, ...terms.peerings.flatMap((peering) => findDroppedPrices(board, peering))];
+  return [...warnings, ...terms.peerings.flatMap((peering) => findPriceChanges(board, peering))];
 }
 
-/** New terms replace the earlier ones completely, so an offer without a price makes the service free. */
-function findDroppedPrices(board: Board, offer: PeeringTerms): string[] {
+/**
+ * New terms replace the earlier ones completely, so an offer without a price makes the service free. A new price has a
+ * cost too: the bridges learn of it at different moments, and a statement omits the answers that they price differently.
+ */
+function findPriceChanges(board: Board, offer: PeeringTerms): string[] {
   const other = offer.left.genesis === board.genesis ? offer.right : offer.left;
   const current = relationsOf(board).find(
     ({ genesis, isPeered }) => isPeered && genesis === other.genesis,
   )?.peering;
   if (!current?.price) return [];
   const { currency } = current.price;
-  return [offer.left, offer.right]
-    .filter(
-      ({ genesis, exports }) =>
-        exports.length > 0 && priceOf(offer, genesis) === 0 && priceOf(current, genesis) > 0,
-    )
-    .map(
-      ({ cluster, genesis }) =>
-        `these terms make ${cluster}'s models free of charge, instead of ${formatAmount(priceOf(current, genesis), currency)} per 1,000 tokens. To keep a price, offer terms with --price.`,
-    );
+  return [offer.left, offer.right].flatMap(({ cluster, genesis, exports }) => {
+    const oldMicros = priceOf(current, genesis);
+    const newMicros = priceOf(offer, genesis);
+    if (exports.length === 0 || oldMicros === 0) return [];
+    const oldPrice = formatAmount(oldMicros, currency);
+    if (!offer.price || newMicros === 0)
+      return `these terms make ${cluster}'s models free of charge, instead of ${oldPrice} per 1,000 tokens. To keep a price, offer terms with --price.`;
+    if (newMicros === oldMicros && offer.price.currency === currency) return [];
+    return `these terms change ${cluster}'s price from ${oldPrice} to ${formatAmount(newMicros, offer.price.currency)} per 1,000 tokens. Answers that end while only one cluster's bridge knows the new price are not billed, so give the last signature at a quiet time.`;
+  });
 }
 
 function priceOf({ left, price }: PeeringTerms, server: string): number {

@@ -69,6 +69,12 @@ describe('the commands of an operator of a peered cluster', function () {
     });
   });
 
+  it('warn that answers during a change of price may go unbilled', async () => {
+    const { output } = await must('cluster', 'peer', 'lab', '--import', 'all', '--price', '3EUR', ...byAnn);
+    expect(output).to.match(/warning: .*lab's price from 2.00 EUR to 3.00 EUR .*are not billed/);
+    expect(output).not.to.contain("town's price");
+  });
+
   it('warn that a bridge that has just started may lack the usage of the others', async () => {
     const incompleteAt = async (name: string) =>
       JSON.parse((await must('ledger', 'settle', '--json', '--node', name, ...byAnn)).out).incomplete;
