@@ -114,7 +114,7 @@ describe('invariants for operator orders', () => {
     const applicant = world.machines[FRANCE_COMPUTE];
     applicant.adversary = {} as never;
     expect(refuse('t'), 'a forger may have replaced its own application').to.equal(0);
-    applicant.adversary = null;
+    applicant.adversary = null as never;
     expect([refuse('another'), refuse('t')]).to.deep.equal([0, 1]);
     expect(reported(invariant)[0]).to.match(/has forgotten the ticket that it issued to france\/compute/);
     const expire = (): void =>
