@@ -7,10 +7,8 @@ export type {
   FrameHeader,
   FrameNode,
   NodeState,
-  RequestStory,
   RequestTrace,
   RequestTraceStep,
-  StoryStep,
 } from './record/frame.ts';
 export { Checker, EXIT_CODES, type InvariantCount, type Verdict } from './checks/checker.ts';
 export { runInThreads, type PartedRun } from './run/part-threads.ts';

@@ -30,7 +30,13 @@ export async function measureListing(count: number): Promise<BenchmarkResults> {
     };
     const details = await calls.cipher.encrypt(number, file);
     const policy = owner.toJson(podPolicyShape, owner.signPolicy(number, 1, 'eu/fr', AT_HOME));
-    const version = { wallUs: 1, details, dot: { host: owner.id, epoch: 1, n: 1 }, context: [] };
+    const version = {
+      wallUs: 1,
+      sizeBytes: file.sizeBytes,
+      details,
+      dot: { host: owner.id, epoch: 1, n: 1 },
+      context: [],
+    };
     entries.push({ number, policy, deletion: null, versions: [version] });
   }
   const small = await measureSteps(owner, calls, entries.slice(0, Math.ceil(count / 10)));

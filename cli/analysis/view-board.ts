@@ -36,7 +36,7 @@ async function readBoard(folder: string, { figures }: ResultsOptions): Promise<B
   const run = await readAggregateRun(folder);
   if (run.tariffChoices === undefined)
     throw new ViewError(
-      `${folder} has no tariff to compare with today's; add one under economy.tariffs, and run the scenario again. A run of release 0.5.0 or earlier only needs to be repeated`,
+      `${folder} has no tariff to compare with today's; add one under economy.tariffs, and run the scenario again. If the scenario has one, the run did not record the comparison, and only needs to be repeated`,
     );
   const board = boardOf(run);
   if (board === null)

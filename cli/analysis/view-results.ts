@@ -19,7 +19,7 @@ import { parseMetricFilter } from '../experiments/study-options.ts';
 import { counted, printError, printLine } from '../terminal/lines.ts';
 import { isSystemError, USAGE } from '../terminal/usage.ts';
 import { findObstacle, serveResults } from './serve-results.ts';
-import { readEarlierStudy } from '../../viz/study/earlier-study.ts';
+import { readEarlierStudy } from '../../migrations/studies/first-study.ts';
 import { findNeededRelease } from '../../sim/record/release.ts';
 
 export interface ResultsOptions {

@@ -18,7 +18,6 @@ import {
   draftMeasure,
   ENFORCERS,
   enterEverywhere,
-  findUpgradedGateways,
   listNames,
 } from './measure-delivery.ts';
 import { confirmAct } from './acts.ts';
@@ -38,7 +37,6 @@ export function listAccountPods(
 ): Promise<number> {
   return withLedger(options, async (session) => {
     const { ledger, ids } = session;
-    await findUpgradedGateways(session);
     const account = findSubscriber(session, who, true);
     const { pods: hosted, missing } = await readInventory(session, account);
     const blocked = measuresInForce(ledger.records!, account, 'block').map(({ pod }) => pod);
@@ -70,7 +68,7 @@ export function listAccountPods(
           `Notice ${entryId(id)} for ${describePods(number)}: no erasure before ${formatTime(earliestWallUs, 0)}.`,
         );
     }
-    if (missing.length > 0) printError(`The list may be incomplete; start or upgrade ${listNames(missing)}.`);
+    if (missing.length > 0) printError(`The list may be incomplete; start ${listNames(missing)}.`);
     return missing.length > 0 ? EXIT_TEMPORARY_FAILURE : 0;
   });
 }
@@ -82,7 +80,6 @@ export function blockPod(who: string, word: string | undefined, options: ReasonO
     throw new UsageError("give the pod's number after the account, or a sharing code instead of both");
   return withLedger(options, async (session) => {
     const { ledger, caller } = session;
-    await findUpgradedGateways(session);
     const grant = word === undefined ? readGrant(new PodOwner(caller.identity, []), who) : null;
     const account = findSubscriber(session, grant?.owner ?? who, true);
     const pod = readPodNumber(word ?? String(grant!.number));
@@ -112,7 +109,6 @@ export function unblockPod(who: string, word: string, options: ReasonOptions): P
   const pod = readPodNumber(word);
   return withLedger(options, async (session) => {
     const { ledger, ids } = session;
-    await findUpgradedGateways(session);
     const account = findSubscriber(session, who, true);
     const label = `Pod ${pod} of ${labelOf(session, account)}`;
     const blocks = measuresOf(ledger.records!, account, 'block').filter((one) => one.pod === pod);

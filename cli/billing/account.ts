@@ -48,7 +48,7 @@ import { printJson, type JsonOption } from '../terminal/json.ts';
 import { accountToJson, billToJson } from './billing-json.ts';
 
 interface AccountOptions extends JsonOption {
-  readonly at?: string;
+  readonly federation?: string;
   readonly owner: string;
 }
 
@@ -74,12 +74,12 @@ class Subscriber extends AccountClient {
   readonly ids = new LiveIds([]);
   readonly identity: Identity;
 
-  constructor({ at, owner }: AccountOptions, identity = identityFor('account', owner)) {
-    super(identity, gatewaysAt(at));
+  constructor({ federation, owner }: AccountOptions, identity = identityFor('account', owner)) {
+    super(identity, gatewaysAt(federation));
     this.identity = identity;
   }
 
-  /** Reads all pages of the account's receipts and bills. Gateways before release 0.3.0 send a single page. */
+  /** Reads all pages of the account's receipts and bills.  */
   async readReceipts(): Promise<Record<string, unknown>> {
     const pages: Record<string, unknown>[] = [];
     for (let from: unknown = 0; typeof from === 'number'; from = pages.at(-1)!['next'])
@@ -110,11 +110,11 @@ class Subscriber extends AccountClient {
   /** A gateway sees the prompt even if it rejects the request, so only gateways that the user allows are contacted. */
   async limitGateways(
     home: BillingInfo | null,
-    { at = '', region: regions = [] }: AskOptions,
+    { federation = '', region: regions = [] }: AskOptions,
   ): Promise<GatewayError> {
     if (home !== null)
       return ({ cluster }) => (cluster === home.cluster ? null : `your account is in ${home.cluster}`);
-    if (ADDRESS_PATTERN.test(at)) return () => null;
+    if (ADDRESS_PATTERN.test(federation)) return () => null;
     if (regions.length > 0)
       return ({ region }) =>
         isRegionAllowed(regions, region) ? null : `--region does not allow a gateway in ${region}`;
@@ -178,11 +178,12 @@ function recover(file: string, { owner }: AccountOptions): number {
 async function showAccount(options: AccountOptions): Promise<number> {
   const subscriber = new Subscriber(options);
   const answer = await subscriber.readAccount('/v1/account').catch(async (error: unknown) => {
-    if (isLockRefusal(error)) warnOfMeasures(await askStanding(subscriber.identity, gatewaysAt(options.at)));
+    if (isLockRefusal(error))
+      warnOfMeasures(await askStanding(subscriber.identity, gatewaysAt(options.federation)));
     throw error;
   });
   const money = readBillingInfo(answer, subscriber.ids, 'answer');
-  const standing = await askStanding(subscriber.identity, gatewaysAt(options.at));
+  const standing = await askStanding(subscriber.identity, gatewaysAt(options.federation));
   if (options.json) printJson({ ...accountToJson(subscriber.identity.id, answer, money), standing });
   else printAccount(subscriber.identity.id, answer, money);
   warnOfMeasures(standing);
@@ -213,7 +214,7 @@ function printAccount(id: string, answer: Record<string, unknown>, money: Billin
 interface BillOptions extends AccountOptions {
   readonly receipts?: string;
   readonly tariff?: string;
-  readonly lines?: boolean;
+  readonly itemise?: boolean;
 }
 
 /** With `--receipts`, the bill is verified offline. */
@@ -267,7 +268,7 @@ async function showBill(word: string | undefined, options: BillOptions): Promise
   printLine(
     `${escapeControls(account.cluster)}, ${formatMonth(billing, month)}, account ${ids.idOf(account.subscriber).slice(0, 8)}`,
   );
-  describeBill(checked.own, currencyOf(terms), options.lines === true);
+  describeBill(checked.own, currencyOf(terms), options.itemise === true);
   if (account.incomplete === null) return describeCheck(checked, currencyOf(terms));
   if (checked.differences.length > 0) describeCheck(checked, currencyOf(terms));
   warnIfIncomplete(account, 'This bill', remedy);
@@ -348,12 +349,12 @@ function describeCheck(checked: CheckedBill, currency: string): number {
 
 interface ReceiptsOptions extends AccountOptions {
   readonly export?: string;
-  readonly take?: boolean;
+  readonly fetch?: boolean;
   readonly force?: boolean;
 }
 
 async function showReceipts(options: ReceiptsOptions): Promise<number> {
-  const { export: file, take, force } = options;
+  const { export: file, fetch: take, force } = options;
   if (file !== undefined) checkOutput(file, force);
   const subscriber = new Subscriber(options);
   const { ids } = subscriber;

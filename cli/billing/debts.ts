@@ -14,8 +14,8 @@ import { warnIfIncomplete } from './incomplete.ts';
 import { formatTime } from '../governance/format.ts';
 import { escapeControls, printLine } from '../terminal/lines.ts';
 import { UsageError } from '../terminal/usage.ts';
-import { explainReceived } from '../../core/wording/released.ts';
 import { isoTime, printJson, refuseJson, type JsonOption } from '../terminal/json.ts';
+import { explain } from '../../core/wording/reason.ts';
 
 const UNMATCHED_USAGE =
   'Compare them with `watershed ledger settle` at the other cluster. A statement includes only usage that both clusters have on record, so the serving cluster is not paid for the rest.';
@@ -82,8 +82,7 @@ export async function settleDebts(
       const signature = signHash(identity, nameOf(ids, 'remittance', terms));
       const remittance: Remittance = { ...terms, operator: ids.peerOf(identity.id), signature };
       const { fault: error } = await caller.ask(REMITTANCE, remittance, REMITTANCE_RESULT);
-      if (error !== '')
-        throw new CallFailed(`${caller.card.name} rejected the payment: ${explainReceived(error)}`);
+      if (error !== '') throw new CallFailed(`${caller.card.name} rejected the payment: ${explain(error)}`);
     }
   } finally {
     caller.close();

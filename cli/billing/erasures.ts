@@ -21,14 +21,7 @@ import { readPodNumber } from './account-pods.ts';
 import { printKnownEntry, withLedger, type OutOptions, type Session } from './ledger-entry.ts';
 import { describePods } from './ledger-format.ts';
 import type { ReasonOptions } from './locks.ts';
-import {
-  checkReason,
-  confirmEverywhere,
-  draftMeasure,
-  ENFORCERS,
-  listNames,
-  requireUpgrade,
-} from './measure-delivery.ts';
+import { checkReason, confirmEverywhere, draftMeasure, listNames } from './measure-delivery.ts';
 import { TEMPORARY_REFUSAL } from '../../live/base/call-outcome.ts';
 import { EXIT_TEMPORARY_FAILURE } from '../terminal/usage.ts';
 import type { HostedPod } from '../../live/http/pods/account-pods.ts';
@@ -59,7 +52,6 @@ export function giveNotice(
   checkReason(options.reason);
   const pod = word === undefined ? null : readPodNumber(word);
   return withLedger(options, async (session) => {
-    await requireUpgrade(session, ENFORCERS, 'a notice');
     const account = findSubscriber(session, who, true);
     noteFormerAccount(session, who, account);
     const [known] = findNotices(session, account, pod);
@@ -93,7 +85,6 @@ function findGround(session: Session, account: Peer, pod: number | null): string
 export function erasePods(who: string, word: string | undefined, options: EraseOptions): Promise<number> {
   const pod = word === undefined ? null : readPodNumber(word);
   return withLedger(options, async (session) => {
-    await requireUpgrade(session, ENFORCERS, 'an erasure');
     const owner = findSubscriber(session, who, true);
     noteFormerAccount(session, who, owner);
     const inventory = await readInventory(session, owner);

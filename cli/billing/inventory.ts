@@ -17,8 +17,8 @@ export async function readInventory(session: Session, account: Peer): Promise<In
   const all = await surveyNodes(session, ['pod-host']);
   const path = `/v1/accounts/${ids.idOf(account)}/pods`;
   const answers = await Promise.all(
-    all.map(async ({ state, url, id }) =>
-      state === 'current' ? readFrom(url, path, caller.identity, id).catch(ignoreFailedCall) : null,
+    all.map(async ({ isAnswering, url, id }) =>
+      isAnswering ? readFrom(url, path, caller.identity, id).catch(ignoreFailedCall) : null,
     ),
   );
   const hosts = all.flatMap((host, i) => {

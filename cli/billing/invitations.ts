@@ -10,7 +10,7 @@ import type { ClusterOptions } from '../connection/cluster-client.ts';
 import { alignColumns, COLUMNS, escapeControls, printError, printLine } from '../terminal/lines.ts';
 import { UsageError, EXIT_TEMPORARY_FAILURE } from '../terminal/usage.ts';
 import { filterByName } from './account-names.ts';
-import { requireMemos, withLedger, type Session } from './ledger-entry.ts';
+import { withLedger, type Session } from './ledger-entry.ts';
 import { invitationSubjectOf } from '../../core/economy/ledger/memos.ts';
 
 type Terms = Pick<Voucher, 'nonce' | 'invitee' | 'untilWallUs' | 'gateway'>;
@@ -31,7 +31,7 @@ export function recordInvitation({ treasurer, ids, log }: Session, terms: Terms)
   return treasurer.bring(treasurer.signMemo('invitation', subject, log.wallUs, terms.invitee));
 }
 
-/** Returns the invitations by nonce. Release 0.3.0 wrote no memos, so its links are known only once they are used. */
+/** Returns the invitations by nonce. One without a memo is known only once it is used. */
 function invitationsOf(ledger: LedgerReport, ids: Ids): Map<string, Invitation> {
   const withdrawn = new Set(memosOf(ledger, 'withdrawal').map(({ subject }) => subject));
   const all = new Map<string, Invitation>();
@@ -52,7 +52,6 @@ function invitationsOf(ledger: LedgerReport, ids: Ids): Map<string, Invitation> 
 
 export function listInvitations(options: ClusterOptions & { readonly json?: boolean }): Promise<number> {
   return withLedger(options, async (session) => {
-    requireMemos(session);
     const all = [...invitationsOf(session.ledger, session.ids).values()];
     if (options.json === true) {
       const invitations = all.map((one) => ({
@@ -80,7 +79,6 @@ export function listInvitations(options: ClusterOptions & { readonly json?: bool
 export function withdrawInvitation(word: string, options: ClusterOptions): Promise<number> {
   return withLedger(options, async (session) => {
     const { ledger, ids, treasurer, caller, gatewayUrls } = session;
-    requireMemos(session);
     const known = invitationsOf(ledger, ids);
     const terms = findInvitation(session, [...known.values()], word);
     const label = `Invitation ${invitationId(terms)}${terms.invitee && ` for ${escapeControls(terms.invitee)}`}`;
@@ -95,10 +93,9 @@ export function withdrawInvitation(word: string, options: ClusterOptions): Promi
     );
     const url = gatewayUrls.find((_, i) => cards[i]?.id === ids.idOf(terms.gateway));
     const own = url === undefined ? null : await Caller.open(url, caller.identity, ids);
-    if (own === null || (await own.read('/v1/vouchers'))['honoursWithdrawals'] !== true) {
-      const cause = own === null ? 'does not answer' : 'needs an upgrade';
+    if (own === null) {
       printError(
-        `${label} may still work, because its gateway ${cause}. The withdrawal is recorded; repeat this command later to confirm it.`,
+        `${label} may still work, because its gateway does not answer. The withdrawal is recorded; repeat this command later to confirm it.`,
       );
       return EXIT_TEMPORARY_FAILURE;
     }

@@ -110,7 +110,6 @@ async function readGateway(url: string, { identity }: Caller): Promise<VoucherGa
     code?: string;
     detail?: string;
   };
-  if (response.status === 404) throw new CallFailed('invitations need a gateway of release 0.3.0 or later');
   if (!response.ok)
     throw new CallFailed(
       `${url}: ${gateway.detail ?? `status ${response.status}`}`,

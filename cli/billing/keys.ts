@@ -24,7 +24,7 @@ import {
 import { UsageError } from '../terminal/usage.ts';
 
 interface KeyOptions {
-  readonly at?: string;
+  readonly federation?: string;
   readonly owner: string;
   readonly json?: boolean;
 }
@@ -39,8 +39,8 @@ interface CreateOptions extends KeyOptions {
 
 const SHORT_ID = 12;
 
-function clientOf({ owner, at }: KeyOptions): ApiKeyClient {
-  return new ApiKeyClient(identityFor('keys', owner), gatewaysAt(at));
+function clientOf({ owner, federation }: KeyOptions): ApiKeyClient {
+  return new ApiKeyClient(identityFor('keys', owner), gatewaysAt(federation));
 }
 
 export async function createKey(name: string, options: CreateOptions): Promise<number> {

@@ -12,7 +12,7 @@ import { alignColumns, COLUMNS, counted, escapeControls, printError, printLine }
 import { UsageError, EXIT_TEMPORARY_FAILURE } from '../terminal/usage.ts';
 import { checkName, findSubscriber, labelOf } from './account-names.ts';
 import { amountOf, toCsv } from './books.ts';
-import { requireMemos, withLedger, type Session } from './ledger-entry.ts';
+import { withLedger, type Session } from './ledger-entry.ts';
 import { measuresInForce } from '../../core/economy/ledger/standing.ts';
 
 interface AccountsOptions extends ClusterOptions {
@@ -44,7 +44,6 @@ export function listAccounts(options: AccountsOptions): Promise<number> {
     asOf === undefined ? Number.MAX_SAFE_INTEGER : startUs + (asOf.includes(':') ? 0 : DAY_US - 1);
   const list = async (session: Session): Promise<number> => {
     const { ledger } = session;
-    requireMemos(session);
     if (startUs > ledger.wallUs) throw new UsageError(`--as-of ${asOf}: the date is in the future`);
     const wallUs = Math.min(endUs, ledger.wallUs);
     const currency = currencyOf(ledger);
@@ -56,7 +55,7 @@ export function listAccounts(options: AccountsOptions): Promise<number> {
       ledger.silent.length > 0
         ? `${ledger.silent.join(', ')} did not answer`
         : unknown > 0
-          ? `no gateway reported the charges of ${counted(unknown, 'account')}; check that all are upgraded`
+          ? `no gateway reported the charges of ${counted(unknown, 'account')}; retry when all have caught up`
           : null;
     if (gap !== null) printError(`The balances may be incomplete: ${escapeControls(gap)}.`);
     const incomplete = gap ?? ledger.incomplete;
@@ -141,7 +140,6 @@ function printAccounts(title: string, accounts: readonly AccountRow[]): void {
 export function nameAccount(who: string, name: string, options: ClusterOptions): Promise<number> {
   checkName(name);
   return withLedger(options, async (session) => {
-    requireMemos(session);
     await setName(session, findSubscriber(session, who), name);
     if (name === '') printLine("Commands no longer show its earlier names, but the nodes' disks keep them.");
   });

@@ -83,11 +83,6 @@ export async function withLedger(
   }
 }
 
-export function requireMemos({ ledger }: Session): void {
-  if (ledger.memos === null)
-    throw new CallFailed('this command needs a gateway of release 0.4.0 or later; upgrade one');
-}
-
 export interface OutOptions {
   readonly out?: string;
   readonly force?: boolean;
@@ -179,7 +174,7 @@ async function postDraft({ caller, ids }: Session, terms: DraftTerms): Promise<s
   const { draftStates, faults: errors, detail } = fieldsOf(await response.json().catch(() => ({})), 'answer');
   const error: unknown = Array.isArray(errors) ? errors[0] : detail;
   if (draftStates !== undefined && error === undefined) return fingerprintOf(draftHash(terms, ids));
-  const reason = typeof error === 'string' ? escapeControls(error) : 'the node runs an earlier release';
+  const reason = typeof error === 'string' ? escapeControls(error) : 'the node did not accept it';
   printError(`warning: \`cluster sign\` will not list this entry, because ${reason}`);
   return null;
 }

@@ -17,7 +17,7 @@ import { readStatement, type Statement, type StatementOptions } from './bank-sta
 import { draftBankRule, draftPayerRules, readChoices, type ChoiceOptions } from './import-choices.ts';
 import { planImport, type PlannedPayment, formatDay, type PlannedRow } from './import-plan.ts';
 import { printColumns, printRows } from './import-preview.ts';
-import { requireMemos, withLedger, type Session } from './ledger-entry.ts';
+import { withLedger, type Session } from './ledger-entry.ts';
 import { PayerMatcher } from './payer-matching.ts';
 import { printJson, type JsonOption } from '../terminal/json.ts';
 
@@ -45,7 +45,6 @@ export function importPayments(file: string, options: ImportOptions): Promise<nu
       `--rules ${options.rules}: no such file; --confirm-columns or --remember creates it`,
     );
   return withLedger(options, async (session) => {
-    requireMemos(session);
     const rules = new RulesFile(
       options.rules ?? join(keyFolder(options, session.log.genesis.cluster), RULES_FILE),
     );

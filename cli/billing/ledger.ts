@@ -59,12 +59,15 @@ import type { YesOption } from '../terminal/confirm.ts';
 import { confirmAct, requireBalance, signAct } from './acts.ts';
 import { noteFormerAccount } from './former-accounts.ts';
 
-export type TariffOptions = ClusterOptions & TariffInput & OutOptions;
+export type TariffOptions = ClusterOptions &
+  Omit<TariffInput, 'jobs'> &
+  OutOptions & { readonly localJobs?: string };
 
 /** Prices that are not named keep their values. A first tariff starts from the scenario defaults. */
 export function enterTariff(file: string | undefined, options: TariffOptions): Promise<number> {
   const written = file === undefined ? {} : readTariffFile(readText(file), file);
-  const wanted = mergeTariffOptions(written, options);
+  const { localJobs: jobs } = options;
+  const wanted = mergeTariffOptions(written, jobs === undefined ? options : { ...options, jobs });
   if (TERMS.every((term) => wanted[term] === undefined))
     throw new UsageError(
       'no price given; pass one, e.g. --fixed 3.50EUR. To see the current prices: watershed ledger',
@@ -264,7 +267,7 @@ export function enterPayment(
 
 export interface SpendOptions extends ClusterOptions, BankOptions, OutOptions {
   readonly to?: string;
-  readonly import?: boolean;
+  readonly external?: boolean;
 }
 
 export function enterSpending(amount: string, purpose: string, options: SpendOptions): Promise<number> {
@@ -281,7 +284,7 @@ export function enterSpending(amount: string, purpose: string, options: SpendOpt
       micros: readPositive(amount, ledger),
       subscriber,
       payee: subscriber === null ? to : '',
-      isImport: options.import === true,
+      isImport: options.external === true,
       ...readBankLine(options, log.wallUs),
     };
     checkIsNew(ledger.records!.spendings, terms, options.on !== undefined, (one) =>

@@ -8,14 +8,7 @@ import { escapeControls, printLine } from '../terminal/lines.ts';
 import { findSubscriber, labelOf } from './account-names.ts';
 import { findKey, printKeys } from './keys.ts';
 import { printKnownEntry, withLedger, type Session } from './ledger-entry.ts';
-import {
-  checkReason,
-  draftLiftings,
-  draftMeasure,
-  ENFORCERS,
-  enterEverywhere,
-  findUpgradedGateways,
-} from './measure-delivery.ts';
+import { checkReason, draftLiftings, draftMeasure, ENFORCERS, enterEverywhere } from './measure-delivery.ts';
 import type { YesOption } from '../terminal/confirm.ts';
 import { confirmAct } from './acts.ts';
 import { checkLockTarget, noteFormerAccount } from './former-accounts.ts';
@@ -29,7 +22,6 @@ export function lockAccount(who: string, options: ReasonOptions): Promise<number
   checkReason(reason);
   return withLedger(options, async (session) => {
     const { ledger, log } = session;
-    await findUpgradedGateways(session);
     const account = findSubscriber(session, who);
     checkLockTarget(session, who, account);
     const known = measuresInForce(ledger.records!, account, 'lock').at(-1);
@@ -52,7 +44,6 @@ export function lockAccount(who: string, options: ReasonOptions): Promise<number
 export function unlockAccount(who: string, options: ReasonOptions): Promise<number> {
   checkReason(options.reason);
   return withLedger(options, async (session) => {
-    await findUpgradedGateways(session);
     const account = findSubscriber(session, who);
     noteFormerAccount(session, who, account);
     const label = labelOf(session, account);
@@ -69,8 +60,7 @@ export function unlockAccount(who: string, options: ReasonOptions): Promise<numb
 }
 
 async function readKeys(session: Session, account: Peer): Promise<ListedKey[]> {
-  // An earlier release would ignore the account, and list the operator's own keys.
-  const client = new ApiKeyClient(session.caller.identity, await findUpgradedGateways(session));
+  const client = new ApiKeyClient(session.caller.identity, session.gatewayUrls);
   return client.list(session.ids.idOf(account)).catch(rethrowAsCallFailed);
 }
 

@@ -13,8 +13,7 @@ import type { Session } from './ledger-entry.ts';
 export const ENFORCERS = ['gateway', 'pod-host'];
 
 export interface SurveyedNode extends Member {
-  /** `old` means release 0.4.0 or earlier. */
-  readonly state: 'current' | 'old' | 'silent';
+  readonly isAnswering: boolean;
 }
 
 /** For `catch`: turns a node's refusal or timeout into null. */
@@ -32,34 +31,13 @@ export async function surveyNodes(
     const answer = await readFrom(member.url, '/v1/members', caller.identity, member.id).catch(
       ignoreFailedCall,
     );
-    if (answer?.['members'] === undefined) return { ...member, state: 'silent' };
-    return { ...member, state: answer['hasMeasures'] === true ? 'current' : 'old' };
+    return { ...member, isAnswering: answer?.['members'] !== undefined };
   };
   return Promise.all(members.filter(({ types }) => roles.some((role) => types.includes(role))).map(survey));
 }
 
 export function listNames(nodes: readonly Member[]): string {
   return escapeControls(nodes.map(({ name }) => name).join(', '));
-}
-
-export async function requireUpgrade(
-  session: Session,
-  roles: readonly string[],
-  what: string,
-): Promise<void> {
-  const old = (await surveyNodes(session, roles)).filter(({ state }) => state === 'old');
-  if (old.length > 0)
-    throw new CallFailed(`${what} needs release 0.5.0 or later; first upgrade ${listNames(old)}`);
-}
-
-/** Returns the URLs of the gateways that report measures. Throws if there is none. */
-export async function findUpgradedGateways(session: Session): Promise<string[]> {
-  const all = await surveyNodes(session, ['gateway']);
-  const urls = all.flatMap(({ state, url }) => (state === 'current' ? [url] : []));
-  if (urls.length > 0) return urls;
-  throw new CallFailed(
-    `this command needs a gateway of release 0.5.0 or later; start or upgrade ${listNames(all)}`,
-  );
 }
 
 export function checkReason(reason: string | undefined): void {
@@ -112,20 +90,17 @@ export async function confirmEverywhere(
 ): Promise<number> {
   const { caller, ids, log, ledger } = session;
   const nodes = await surveyNodes(session, roles);
-  const deliver = async ({ url, state }: SurveyedNode): Promise<boolean> => {
-    if (state === 'silent') return false;
+  const deliver = async ({ url, isAnswering }: SurveyedNode): Promise<boolean> => {
+    if (!isAnswering) return false;
     const treasurer = new Treasurer(await Caller.open(url, caller.identity, ids), log, ledger.genesis);
     for (const document of documents) await treasurer.bring(document);
     return true;
   };
   const stored = await Promise.all(nodes.map((node) => deliver(node).catch(ignoreFailedCall)));
-  const old = nodes.filter(({ state }) => state === 'old');
-  const missing = nodes.filter(({ state }, i) => state !== 'old' && stored[i] !== true);
-  if (old.length > 0)
-    printError(`These nodes cannot enforce this until they are upgraded: ${listNames(old)}.`);
+  const missing = nodes.filter((_, i) => stored[i] !== true);
   if (missing.length > 0)
     printError(
       `Not confirmed by ${listNames(missing)}. A node enforces this once it has reconnected to the cluster.`,
     );
-  return old.length + missing.length > 0 ? EXIT_TEMPORARY_FAILURE : 0;
+  return missing.length > 0 ? EXIT_TEMPORARY_FAILURE : 0;
 }

@@ -15,7 +15,7 @@ import { requireBalance, signAct } from './acts.ts';
 import { ALL_CHARGES, printKnownEntry, withLedger, type OutOptions, type Session } from './ledger-entry.ts';
 import { entryId } from './ledger-format.ts';
 import { readPositive } from './ledger.ts';
-import { draftMeasure, requireUpgrade } from './measure-delivery.ts';
+import { draftMeasure } from './measure-delivery.ts';
 import type { YesOption } from '../terminal/confirm.ts';
 
 const NOTHING_MOVED = 1;
@@ -30,7 +30,6 @@ export function withBalances(
   act: (session: Session) => Promise<number | void>,
 ): Promise<number> {
   const checked = async (session: Session): Promise<number | void> => {
-    await requireUpgrade(session, ['gateway'], 'moving credit');
     return act(session);
   };
   return withLedger(where, checked, ALL_CHARGES);

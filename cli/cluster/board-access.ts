@@ -130,9 +130,9 @@ export class BoardView {
   readonly log: DecisionLog;
   readonly board: LiveBoard;
   readonly agenda: RenewalAgenda;
-  /** The node's list of deadlines. Null if it runs 0.3.0 or earlier, which sends no rulings either. */
-  readonly deadlines: readonly Expiry[] | null;
-  /** What each waiting ledger entry affects, by the draft's hash. Nodes up to 0.5.0 send nothing. */
+  /** The node's list of deadlines. */
+  readonly deadlines: readonly Expiry[];
+  /** What each waiting ledger entry affects, by the draft's hash.  */
   readonly facts: Map<string, EntryFacts>;
   private readonly fields: Fields;
   private readonly states: readonly DraftState[];
@@ -152,7 +152,7 @@ export class BoardView {
     if (format !== 1 || board === undefined || !Number.isSafeInteger(admissionUs) || !Array.isArray(rulings))
       throw new JsonError(`${what}: expected a file from \`watershed cluster sign --export\``);
     this.fields = { format, decisions, admissionUs, draftStates, rulings, deadlines };
-    this.deadlines = Array.isArray(deadlines) ? deadlines.map((one) => readExpiry(one, what)) : null;
+    this.deadlines = Array.isArray(deadlines) ? deadlines.map((one) => readExpiry(one, what)) : [];
     this.states = fromJson(draftStatesShape, draftStates, ids, what);
     this.facts = new Map(
       fromJson(draftFactsShape, draftFacts, ids, what).map(({ hash, facts }) => [hash, facts]),
@@ -219,9 +219,7 @@ export async function submitSigned(
     drafts: jsonOf(draftsShape, drafts, ids),
   });
   if (drafts.length > 0 && answer['draftStates'] === undefined)
-    throw new ClusterError(
-      'only a running node of release 0.3.0 or later takes signatures for charters and ledger entries',
-    );
+    throw new ClusterError('only a running node takes signatures for charters and ledger entries');
   const errors = Array.isArray(answer['faults']) ? answer['faults'].map(String) : [];
   return { view: new BoardView(answer, ids, 'the node'), faults: errors };
 }

@@ -101,9 +101,7 @@ export async function fetchBoots(
   });
   const boots = answer?.['boots'];
   if (!Array.isArray(boots))
-    throw new ClusterError(
-      'drafting a charter needs a running node of release 0.3.0 or later; with an older one, use `watershed charter FILE`',
-    );
+    throw new ClusterError('drafting a charter needs a running node ; start it first');
   return boots.map(Number);
 }
 

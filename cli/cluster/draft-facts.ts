@@ -30,7 +30,7 @@ export async function completeFacts(view: BoardView, { gateway, folder, key }: A
     }
   };
   try {
-    await withLedger({ dir: gateway, key: resolve(key!) }, complete, ALL_CHARGES);
+    await withLedger({ federation: gateway, key: resolve(key!) }, complete, ALL_CHARGES);
   } catch (error) {
     if (!(error instanceof CallFailed)) throw error;
     printError(escapeControls(`warning: could not read the members' accounts: ${error.message}`));

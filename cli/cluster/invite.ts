@@ -50,7 +50,7 @@ async function inviteToTest(call: Call, name: string, options: AccessOptions): P
 async function inviteClient(call: Call): Promise<number> {
   const { gateway, gatewayWarning } = await call('');
   if (typeof gateway !== 'string')
-    throw new ClusterError('this command needs a running node with a user port, of release 0.3.0 or later');
+    throw new ClusterError('this command needs a running node with a user port');
   console.log(gateway);
   printError('Operators and users give this line as --gateway. It grants no rights.');
   if (typeof gatewayWarning === 'string') printError(`warning: ${escapeControls(gatewayWarning)}`);

@@ -81,10 +81,6 @@ export function printDeadlines(view: BoardView): void {
 }
 
 function printUnrenewed({ deadlines }: BoardView): void {
-  if (deadlines === null)
-    return printLine(
-      "This node's release reports neither deadlines nor changes of trust levels, so a renewal here extends no promotion. Sign at an upgraded node, or also run `watershed trust renew`.",
-    );
   const others = deadlines.filter(({ remedy }) => remedy !== RENEW);
   if (others.length > 0) printLine('A renewal does not extend these:');
   for (const one of others) printLine(`    ${escapeControls(describeExpiry(one).join(' '))}`);

@@ -4,7 +4,7 @@ import type { Departure } from '../../live/cluster/departure.ts';
 import { LEAVE_MS } from '../../live/cluster/live-board.ts';
 import { callAdmin } from '../../live/folder/admin-socket.ts';
 import { describeSingleReplicas } from '../../live/host/handover-checks.ts';
-import { counted, escapeControls, printError, printLine } from '../terminal/lines.ts';
+import { escapeControls, printError, printLine } from '../terminal/lines.ts';
 import type { NodeReport } from '../../live/host/node-report.ts';
 import { requireConfirmation, type YesOption } from '../terminal/confirm.ts';
 
@@ -16,7 +16,7 @@ export async function leave(
 ): Promise<number> {
   let shown = '';
   const showProgress = async (): Promise<void> => {
-    const { remaining = [] } = await callAdmin<Partial<Departure>>(folder, 'GET', '/v1/cluster/membership');
+    const { remaining = [] } = await callAdmin<Departure>(folder, 'GET', '/v1/cluster/membership');
     if (remaining.length > 0 && JSON.stringify(remaining) !== shown)
       printList('Still waiting for:', remaining);
     shown = JSON.stringify(remaining);
@@ -32,14 +32,12 @@ export async function leave(
   await requireConfirmation({ description, yes });
   printError('Finishing open requests and handing over stored data...');
   const timer = setInterval(() => void showProgress().catch(() => undefined), PROGRESS_MS);
-  const leaving = callAdmin<Partial<Departure>>(folder, 'POST', '/v1/cluster/leave', { force }, LEAVE_MS);
+  const leaving = callAdmin<Departure>(folder, 'POST', '/v1/cluster/leave', { force }, LEAVE_MS);
   return report(folder, await leaving.finally(() => clearInterval(timer)));
 }
 
-/** A node of release 0.2.0 reports only its pods. */
-function report(folder: string, departure: Partial<Departure>): number {
-  const { outcome, isListedBridge, stayingCount = 0, singleCount = 0 } = departure;
-  const { remaining = stayingCount === 0 ? [] : [counted(stayingCount, 'pod')] } = departure;
+function report(folder: string, departure: Departure): number {
+  const { outcome, isListedBridge, remaining, singleCount = 0 } = departure;
   if (outcome === 'stayed') {
     printList('The node has not left, because no other node has taken over:', remaining);
     printError('Fix this and repeat the command, or add --force to leave anyway.');

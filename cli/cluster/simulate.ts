@@ -96,11 +96,11 @@ export async function simulateProposal(
   for (const file of files) checkOutput(file, options.force);
   for (const [i, file] of files.entries())
     writeOutput(file, Buffer.from(exportScenario(variants[i]!, file, now)), options.force);
-  const show = `answered, %,latency p${proposed.tariff === undefined || !showsBills ? '' : ',monthly bill'}`;
+  const metrics = `answered, %,latency p${proposed.tariff === undefined || !showsBills ? '' : ',monthly bill'}`;
   return compareScenarios(files, {
     ...options,
     out,
-    show,
+    metrics,
     origin: {
       names: NAMES.map((name) => `the ${name} setup`),
       warnings: [
@@ -111,7 +111,7 @@ export async function simulateProposal(
         ...warnings,
         ...listAssumptions(proposed),
       ],
-      command: ['compare', ...files, '--seeds', options.seeds!, '--metrics', show],
+      command: ['compare', ...files, '--seeds', options.seeds!, '--metrics', metrics],
     },
   });
 }

@@ -21,7 +21,7 @@ import { UsageError } from '../terminal/usage.ts';
 import { fieldsOf } from '../../live/base/json-shape.ts';
 
 export interface ClusterOptions {
-  readonly dir?: string;
+  readonly federation?: string;
   readonly node?: string;
   readonly key?: string;
   readonly scope?: 'cluster' | 'council';
@@ -42,11 +42,11 @@ export class ClusterClient {
   private asked: readonly ListedNode[];
 
   /** Throws UsageError if the node or the federation does not exist. */
-  constructor({ dir, node, key = '1', scope }: ClusterOptions) {
+  constructor({ federation, node, key = '1', scope }: ClusterOptions) {
     this.isCouncil = scope === 'council';
     this.node = node;
     this.reader = !/^\d+$/.test(key) && hasIdentity(key) ? readIdentity(key) : null;
-    this.gateways = node !== undefined && AN_ADDRESS.test(node) ? null : gatewaysIn(dir);
+    this.gateways = node !== undefined && AN_ADDRESS.test(node) ? null : gatewaysIn(federation);
     const requireKey = (): void => {
       if (this.reader === null && !/^\d+$/.test(key))
         throw new UsageError(`--key ${key}: there is no key in this folder`);
@@ -56,7 +56,7 @@ export class ClusterClient {
       requireKey();
       return;
     }
-    const folder = folderOf(dir);
+    const folder = folderOf(federation);
     const nodes = folder === null ? null : readNodes(folder);
     if (node !== undefined && AN_ADDRESS.test(node)) {
       this.nodes = nodes ?? [];
@@ -65,9 +65,9 @@ export class ClusterClient {
     }
     if (nodes === null) {
       // A missing key folder is the likelier cause, because it may hold a saved gateway.
-      if (dir === undefined) requireKey();
+      if (federation === undefined) requireKey();
       throw new UsageError(
-        `no live federation runs in ${dir ?? `${RUNS}/`}; start one with watershed live <file>, or name a gateway with --gateway`,
+        `no live federation runs in ${federation ?? `${RUNS}/`}; start one with watershed live <file>, or name a gateway with --gateway`,
       );
     }
     const cluster = node ?? clusterOf(nodes[0]!);
@@ -99,7 +99,7 @@ export class ClusterClient {
         return { url, json, log: new DecisionLog(json, ids, name) };
       } catch (error) {
         if (!(error instanceof CallFailed)) throw error;
-        // A node that is not upgraded yet must not hide the gateway's reason for having no council.
+        // An unreachable node must not hide the gateway's reason for having no council.
         if (!this.isCouncil || last === undefined) last = error;
       }
     }
@@ -179,7 +179,6 @@ export class ClusterClient {
 
 /** Replaces the cluster's log in a node's answer with its council's. */
 export function selectCouncil({ council, ...answer }: Record<string, unknown>): Record<string, unknown> {
-  if (council === undefined) throw new CallFailed('councils need release 0.3.0 or later; upgrade the node');
   if (council === null)
     throw new CallFailed(
       'the cluster belongs to no council; its operators join one with watershed propose --join',
@@ -197,9 +196,11 @@ function folderOf(dir: string | undefined): string | null {
 }
 
 /** Returns true if a local federation is running, or --node or --gateway was given. */
-export function isReachable({ dir, node }: ClusterOptions): boolean {
-  const folder = folderOf(dir);
-  return node !== undefined || gatewaysIn(dir) !== null || (folder !== null && readNodes(folder) !== null);
+export function isReachable({ federation, node }: ClusterOptions): boolean {
+  const folder = folderOf(federation);
+  return (
+    node !== undefined || gatewaysIn(federation) !== null || (folder !== null && readNodes(folder) !== null)
+  );
 }
 
 /** Resolves --key to a folder. A number selects an operator's key in the local federation, which need not be running. */
@@ -211,11 +212,11 @@ export function keyFolder(where: ClusterOptions, cluster: string): string {
   );
 }
 
-function findKeyFolder({ dir, key = '1' }: ClusterOptions, cluster: string): string | null {
+function findKeyFolder({ federation, key = '1' }: ClusterOptions, cluster: string): string | null {
   if (!/^\d+$/.test(key)) return key;
-  if (gatewaysIn(dir) !== null) return null;
+  if (gatewaysIn(federation) !== null) return null;
   const own = join('operators', cluster, key);
-  const folder = folderOf(dir) ?? findNewestSubfolder(RUNS, own);
+  const folder = folderOf(federation) ?? findNewestSubfolder(RUNS, own);
   return folder === null ? null : join(folder, own);
 }
 

@@ -4,7 +4,7 @@ import { federationOption, type CliCommand } from '../terminal/command.ts';
 
 export function withCluster(command: CliCommand): CliCommand {
   return command
-    .renamedOption('--dir', federationOption())
+    .addOption(federationOption())
     .gatewayOptions()
     .option('--node <node>', 'node or cluster name, or a node URL (default: the first cluster)');
 }

@@ -17,7 +17,7 @@ import { ADDRESS_PATTERN } from './targets.ts';
 const RUNS = 'runs';
 /** Subcommands that create a missing key, and subcommands that need no key. */
 const CREATES_KEY: readonly string[] = ['key', 'create', 'uploadFolder'];
-const KEYLESS: readonly string[] = ['pack', 'show', 'carry', 'fetch'];
+const KEYLESS: readonly string[] = ['pack', 'show', 'upload', 'fetch'];
 /** Pod names must also be valid file names. */
 const NAME = /^[\p{L}\p{N}][\p{L}\p{N}._-]{0,63}$/u;
 

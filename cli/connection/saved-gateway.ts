@@ -4,7 +4,7 @@
  */
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
-import { InvalidArgumentError, type Command, type Option } from 'commander';
+import { InvalidArgumentError, type Command } from 'commander';
 import { decodeText, SAVE_AS_UTF8 } from '../../formats/text-encoding.ts';
 import { acceptGatewayInvitation, unwrapLine } from '../../live/base/gateway-invitation.ts';
 import { commandLineOf } from '../terminal/command-tree.ts';
@@ -21,6 +21,7 @@ const STRAY_TEXT = /[\s#;"'`\u2018-\u201d]/;
 
 interface TargetOptions {
   readonly gateway?: string;
+  readonly federation?: string;
   readonly folder?: string;
   readonly node?: string;
   readonly key?: string;
@@ -58,7 +59,7 @@ export function useSavedGateways(root: Command): void {
 
 async function useUnlessTargeted(command: Command, file: string): Promise<void> {
   if (await namesTarget(command)) return;
-  const local = federationOptionOf(command) === undefined ? null : await findLocalFederation();
+  const local = hasOption(command, '--federation') ? await findLocalFederation() : null;
   if (local === null) return void command.setOptionValueWithSource('gateway', readGateway(file), 'config');
   printNote(`using the federation in ${local}, not this key's saved gateway.`);
   printError('To reach the saved gateway, add:');
@@ -85,18 +86,12 @@ function readGateway(file: string): string {
 /** Returns true if the command's arguments or options name a node, a federation or a file to work on. */
 async function namesTarget(command: Command): Promise<boolean> {
   const { ADDRESS_PATTERN, isNodeFolder } = await import('./targets.ts');
-  const { folder, node } = command.opts<TargetOptions>();
-  if (folder !== undefined) return true;
+  const { federation, folder, node } = command.opts<TargetOptions>();
+  if (federation !== undefined || folder !== undefined) return true;
   if (node !== undefined && ADDRESS_PATTERN.test(node)) return true;
   // Other commands read --node as a name, even if a node's folder has that name too.
   if (node !== undefined && command.parent?.name() === 'model' && isNodeFolder(node)) return true;
-  if (isTargetedByArgument(command, isNodeFolder)) return true;
-  const federation = federationOptionOf(command);
-  return federation !== undefined && command.getOptionValue(federation.attributeName()) !== undefined;
-}
-
-function federationOptionOf(command: Command): Option | undefined {
-  return command.options.find(({ long }) => long === '--federation');
+  return isTargetedByArgument(command, isNodeFolder);
 }
 
 /** Returns the folder of the federation that `watershed live` runs in runs/, or null. */

@@ -55,8 +55,7 @@ export function addExperimentCommands(program: CliCommand): void {
     command
       .option('--seeds <range>', 'seeds to run, e.g. 1..20', '1..10')
       .option('--jobs <n>', JOBS_HELP, positiveNumber)
-      .renamedOption(
-        '--show',
+      .addOption(
         new Option(
           '--metrics <words>',
           'print and test only metrics whose names contain one of these words, e.g. served,pay',

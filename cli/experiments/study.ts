@@ -45,7 +45,7 @@ export interface StudyOptions extends TableOptions, StatisticsOptions, ModeOptio
   readonly out?: string;
   readonly json?: boolean;
   /** Comma-separated words that select the metrics to print and test. */
-  readonly show?: string;
+  readonly metrics?: string;
   /** Set by a command that generates the scenarios: their names, its own caveats, and the command that repeats the study. */
   readonly origin?: Readonly<Record<'names' | 'warnings' | 'command', readonly string[]>>;
 }
@@ -153,7 +153,7 @@ async function conclude(runs: Study, failure: Failure, options: StudyOptions): P
     printError(`stopped after 0 of ${total} runs; there are no results`);
     return EXIT_CODES.unknown;
   }
-  const words = parseMetricFilter(options.show);
+  const words = parseMetricFilter(options.metrics);
   const found = analyse(runs.variants, runs.results, {
     metrics: words,
     intervals: options.intervals,

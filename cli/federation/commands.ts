@@ -11,8 +11,7 @@ export function addFederationCommands(program: CliCommand): void {
     .argument('<file>', 'scenario in YAML')
     .option('--port <n>', 'dashboard port (default: 4173, or a free one)', portNumber)
     .option('--provider <name>', 'device that runs the models: cpu, webgpu or cuda', 'cpu')
-    .renamedOption(
-      '--dir',
+    .addOption(
       new Option('--federation <dir>', "folder for the nodes' keys and data (default: runs/live-<scenario>)"),
     )
     .option('--threads <n>', 'CPU threads for models on each compute node (default: 1)', positiveNumber)
@@ -29,8 +28,7 @@ export function addFederationCommands(program: CliCommand): void {
     .option('--member-page', 'serve the web page for members on every gateway')
     .option('-y, --yes', 'download models without asking')
     .option('--restart', 'restart a node when its process exits')
-    .renamedOption(
-      '--journals',
+    .addOption(
       new Option('--journal-size <MB>', "disk space for each node's journals; 0 disables them")
         .argParser(wholeNumber)
         .default(64),

@@ -27,7 +27,7 @@ export interface RunLiveOptions {
   /** Dashboard port. Defaults to 4173, or to a free port if that is in use. */
   readonly port?: number;
   readonly provider?: string;
-  readonly dir?: string;
+  readonly federation?: string;
   /** The user's own models: NAME=SOURCE. */
   readonly model?: readonly string[];
   readonly upstreams?: string;
@@ -40,7 +40,7 @@ export interface RunLiveOptions {
   /** Restart a node when its process exits. */
   readonly restart?: boolean;
   /** Disk space for each node's journals, in MB. 0 disables journals. */
-  readonly journals?: number;
+  readonly journalSize?: number;
   readonly page?: boolean;
 }
 
@@ -67,7 +67,7 @@ export async function runLive(file: string, options: RunLiveOptions): Promise<nu
     printError(`--allow-origin ${origin}: ${error.issues[0]!.message}`);
     return USAGE;
   }
-  const folder = options.dir ?? join('runs', `live-${scenario.name}`);
+  const folder = options.federation ?? join('runs', `live-${scenario.name}`);
   const stopped = new AbortController();
   const stop = (): void => stopped.abort();
   for (const name of STOP_SIGNALS) process.on(name, stop);
@@ -101,9 +101,9 @@ export async function runLive(file: string, options: RunLiveOptions): Promise<nu
       ...(options.memberPage === true && { memberPage: true }),
       isSingleUser: options.singleUser === true,
       signal,
-      ...(options.journals === undefined
+      ...(options.journalSize === undefined
         ? {}
-        : { journals: { ...JOURNAL_LIMITS, bytes: options.journals * 1_000_000 } }),
+        : { journals: { ...JOURNAL_LIMITS, bytes: options.journalSize * 1_000_000 } }),
       onWarning: (problem) => printError(`warning: ${problem}`),
       onLost: (name, reason) => printError(`${name} is down: ${reason}`),
       onLoading: (name, model, seconds) => printError(`${name} is still loading ${model} after ${seconds} s`),
@@ -167,7 +167,7 @@ function report(
   federation: Federation,
   folder: string,
   page: ServedView | null,
-  { dir, memberPage }: RunLiveOptions,
+  { federation: given, memberPage }: RunLiveOptions,
 ): void {
   const { nodes, gatewayUrls } = federation;
   const width = Math.max(...nodes.map(({ name }) => name.length)) + 2;
@@ -183,7 +183,7 @@ function report(
     const models = modelsOfferedTo(entry, scenario);
     printLine(`  Models at ${entry.name}:`);
     for (const model of models) printLine(`    ${model}`);
-    if (models.length > 0) printFirstRequest(gateway, models[0]!, regions, dir);
+    if (models.length > 0) printFirstRequest(gateway, models[0]!, regions, given);
     else printLine('    none yet; add one with `watershed model publish` and `watershed model pull`');
     console.log();
     console.log(`  OpenAI base URL   ${gateway}/openai/v1`);
@@ -203,7 +203,7 @@ function report(
   if (memberPage === true && gateway !== undefined) {
     console.log(`  Member page       ${gateway}/member/`);
     console.log('  To get an invitation link for it:');
-    printCommand(['watershed ledger invite'], { federation: dir });
+    printCommand(['watershed ledger invite'], { federation: given });
     console.log();
   } else if (memberPage === true) printError('warning: --member-page has no effect without a gateway');
   const singlePoints = findSinglePoints(scenario);

@@ -21,7 +21,7 @@ import type { DecisionLog } from '../../live/client/decision-log.ts';
 export interface CharterOptions extends ClusterOptions {
   readonly ballot?: number;
   readonly rule?: readonly string[];
-  readonly teller?: readonly string[];
+  readonly validator?: readonly string[];
   readonly sign?: boolean;
 }
 
@@ -30,7 +30,7 @@ export async function signCharter(files: readonly string[], options: CharterOpti
   const [file = '', ...others] = files;
   const ids = new LiveIds([]);
   const isNew = !existsSync(file);
-  const { ballot, rule, teller: validator } = options;
+  const { ballot, rule, validator } = options;
   const isDrafting = [ballot, rule, validator].some((one) => one !== undefined);
   // Otherwise a sole operator who mistypes the file name would put the default rules into force permanently.
   if (isNew && !isDrafting && (options.sign === true || others.length > 0))
@@ -65,7 +65,7 @@ async function draftCharter(ids: LiveIds, options: CharterOptions): Promise<Char
     );
   checkTariffs(log, log.wallUs);
   const tracks = tracksWith(options.ballot, options.rule ?? []);
-  const named = options.teller;
+  const named = options.validator;
   const validators: NodeCard[] =
     named === undefined ? await at.cards(cluster) : await Promise.all(named.map((one) => at.card(one)));
   if (validators.length < operators.length)

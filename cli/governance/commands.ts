@@ -29,8 +29,7 @@ export function addGovernanceCommands(program: CliCommand): void {
       'new draft: change a rule of a voting track, e.g. policy.quorum=40% (repeatable)',
       repeatable,
     )
-    .renamedOption(
-      '--teller',
+    .addOption(
       new Option(
         '--validator <node>',
         'new draft: node that counts votes for an operator; repeat once per operator, in the order of the operators',
@@ -42,8 +41,7 @@ export function addGovernanceCommands(program: CliCommand): void {
     .argument('<file>', 'output file')
     .option('--name <name>', 'your display name (required, except for a council seat)')
     .requiredOption('--key <dir>', 'folder of your operator key; created if missing')
-    .renamedOption(
-      '--teller',
+    .addOption(
       new Option(
         '--validator <node>',
         'node that will count votes for you (default: the first unassigned node)',
@@ -81,16 +79,14 @@ export function addGovernanceCommands(program: CliCommand): void {
     .option('--remove-node <node>', 'expel a node, by name or id (default track: emergency)', repeatable)
     .option('--threshold <n>', 'set the number of operator signatures needed to admit a node', count)
     .option('--rule <rule>', 'change a voting rule, e.g. policy.ballot=3d', repeatable)
-    .renamedOption(
-      '--export',
+    .addOption(
       new Option(
         '--model-export <model=off>',
         'offer a model to other clusters (on), or stop offering it (off)',
       ).argParser(repeatable),
     )
     .option('--peering <cluster=off>', 'resume (on) or suspend (off) a peering', repeatable)
-    .renamedOption(
-      '--model',
+    .addOption(
       new Option(
         '--model-version <version=off>',
         'allow (on) or ban (off) a model version, e.g. my/model-v1@2=off; use NAME@local for a locally installed or upstream model',

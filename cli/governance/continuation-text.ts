@@ -18,7 +18,6 @@ export function describeContinuation(log: DecisionLog, { height, before, appoint
     ...seats,
     'This decides no vote. The operators and the quorum stay the same.',
     'Decisions on the lost machines may be missing. If one turns up within 30 days, every decision from here on is suspended until all operators have chosen between them.',
-    'Commands and partner clusters on releases up to 0.5.0 cannot read the log beyond this point, and must be upgraded.',
   ];
 }
 

@@ -73,11 +73,6 @@ async function surveyCluster(context: TrustContext): Promise<Survey> {
   for (let attempt = 0; ; attempt++) {
     const members = await listMembers([context.url], context.at.reader);
     const running = await readLogs(context, members);
-    const outdated = running.filter(({ answer }) => answer['endorsements'] === undefined);
-    if (outdated.length > 0)
-      throw new CallFailed(
-        `--recover needs release 0.6.0 or later on every remaining node; upgrade ${namesOf(outdated)}`,
-      );
     const logs = running.map(({ answer, name }) => new DecisionLog(answer, context.log.ids, name));
     const forked = logs.find(({ rivals }) => rivals.length > 0);
     if (forked !== undefined)

@@ -142,7 +142,7 @@ function readImplementation(text: string, { ids, archive }: DecisionLog, identit
   const [, protocol, program] = /^([a-z0-9-]{1,32})=([!-~]{1,64})$/.exec(text) ?? [];
   if (protocol === undefined || program === undefined)
     throw new UsageError(
-      `--implements ${text}: expected RFC=PROGRAM without spaces, e.g. overflow=watershed-0.3.0`,
+      `--implements ${text}: expected RFC=PROGRAM without spaces, e.g. overflow=watershed`,
     );
   const maker = ids.peerOf(identity.id);
   const hash = nameOf(ids, 'implementation', { chain: archive!.chain.id, protocol, program, maker });

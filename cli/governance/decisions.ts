@@ -1,5 +1,4 @@
 /** `watershed decisions`: shows decisions and open proposals from a node, or verifies an exported log. */
-import { existsSync } from 'node:fs';
 import { openDocumentsOf } from '../../core/governance/log/archive.ts';
 import { trackOf } from '../../core/governance/log/chain.ts';
 import type { Proposal } from '../../core/governance/documents/documents.ts';
@@ -192,9 +191,7 @@ function verifyDecisions(file: string, { genesis: genesisFile, json }: Decisions
 }
 
 /** Reads the genesis record from another export, or from a node's documents. */
-function readGenesis(given: string, { ids }: DecisionLog): Genesis {
-  // Scripts for releases up to 0.2.0 name a node's config.json, which documents.json has replaced.
-  const file = existsSync(given) ? given : given.replace(/\bconfig\.json$/, 'documents.json');
+function readGenesis(file: string, { ids }: DecisionLog): Genesis {
   const fields = fieldsOf(readJsonInput(file), file);
   const { genesis } = 'genesis' in fields ? fields : fieldsOf(fields['node'], `${file}: node`);
   return fromJson(genesisShape, genesis, ids, `${file}: genesis`);

@@ -1,6 +1,5 @@
 /**
  * Replaces an operator's key with one proposal that removes the old key and admits the new one under the same name.
- * Release 0.2.0 knows both changes, so this also works while a cluster upgrades.
  *
  * An admission cannot name a validator that is still in use. It names the new key itself as a placeholder, and the
  * operator appoints their node after the vote.

@@ -98,11 +98,11 @@ export function propose(title: string, options: ProposeOptions): Promise<number>
   const admit = options.admit?.map((file) => readCandidate(file, options.scope));
   return withOperator(options, async ({ at, url, log, identity, operator }) => {
     const { chain } = operator;
-    const model = (
-      await Promise.all((options.model ?? []).map((one) => withHashes(one, url, at.reader)))
+    const modelVersion = (
+      await Promise.all((options.modelVersion ?? []).map((one) => withHashes(one, url, at.reader)))
     ).flat();
     const removeNode = await findNodesToRemove({ at, url, log, identity }, options.removeNode ?? []);
-    const given = readChanges({ ...options, model, removeNode, admit: admit ?? [] }, log);
+    const given = readChanges({ ...options, modelVersion, removeNode, admit: admit ?? [] }, log);
     const release = options.release?.replace(/^[^=]*$/, `$&=${log.genesis.region.split('/')[0]}`);
     const releases = release === undefined ? [] : await withHashes(release, url, at.reader, '--release');
     const replaced = withKeyReplacements(given, options.replaceKey ?? [], log);
@@ -347,7 +347,7 @@ export function appoint(node: string, options: ClusterOptions & RecoverOptions):
 /** Writes an application, which existing operators need in order to admit a new one. */
 export async function apply(
   file: string,
-  options: ClusterOptions & { name?: string; teller?: string },
+  options: ClusterOptions & { name?: string; validator?: string },
 ): Promise<number> {
   const { key } = options;
   if ((options.name === undefined) !== (options.scope === 'council'))
@@ -359,7 +359,7 @@ export async function apply(
   if (existsSync(file))
     throw new UsageError(`${file} already exists; to apply again, delete it or name another file`);
   // A gateway answers only signed requests.
-  const needsAccount = options.scope !== 'council' && gatewaysIn(options.dir) !== null;
+  const needsAccount = options.scope !== 'council' && gatewaysIn(options.federation) !== null;
   if (needsAccount) openApplicantKey(key);
   const at = new ClusterClient(options);
   const { log } = await at.read(new LiveIds([])).catch((error: unknown) => {
@@ -375,7 +375,9 @@ export async function apply(
   const kept = log.archive?.chain.rules.seats.find(({ place }) => log.isCouncil && place === name)?.teller;
   const taken = assignedValidators(log).map((validator) => log.ids.idOf(validator));
   const cards =
-    options.teller === undefined ? await at.cards(log.genesis.cluster) : [await at.card(options.teller)];
+    options.validator === undefined
+      ? await at.cards(log.genesis.cluster)
+      : [await at.card(options.validator)];
   const card =
     cards.find(({ id }) => log.ids.peerOf(id) === kept) ?? cards.find(({ id }) => !taken.includes(id));
   if (card === undefined) throw new UsageError('no free validator node; each operator needs a separate node');

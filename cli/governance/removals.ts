@@ -17,8 +17,6 @@ import { describeRemovals, removalsIn } from './removal-text.ts';
 
 export async function checkRemovals(context: TrustContext, changes: readonly Change[]): Promise<void> {
   if (context.log.isCouncil) return;
-  if (changes.some(({ what, value }) => CHANGES[what] === 'remove-operator' && value !== null))
-    await checkRepeatedRemoval(context);
   try {
     await checkRemainingNodes(context, changes);
     await warnOfLastRoles(context, changes);
@@ -94,16 +92,6 @@ async function describeNodeStates(
   }
 }
 
-async function checkRepeatedRemoval({ url, identity, log }: TrustContext): Promise<void> {
-  const { ignoringRepeatedRemovals: outdated = [log.node] } = await readTrustReport(url, identity);
-  const alternative =
-    'complete any other vote after the first removal has lapsed, and then propose this again';
-  if (outdated.length > 0)
-    throw new CallFailed(
-      `releases up to 0.4.0 ignore a repeated removal; upgrade ${outdated.join(', ')}, or ${alternative}`,
-    );
-}
-
 const WITHOUT_ROLE = {
   bridge:
     'The cluster would be cut off from its partners, possibly even after the removal ends. Only a bridge can report a removal, so partners keep accepting a removed bridge until you admit another.',
@@ -148,9 +136,7 @@ async function warnOfLostHosts(
   // A pod host is also a key host, so it knows both majorities.
   const asked = staying.find(({ types }) => types.includes('pod-host')) ?? staying.at(0) ?? hosts[0];
   const { removal } = await readTrustReport(asked.url, identity, removed);
-  if (removal === undefined)
-    return warn(`could not check the majorities and replicas: ${asked.name} runs a release before 0.6.0`);
-  const { majorities, regions, pods } = removal;
+  const { majorities, regions, pods } = removal!;
   const subject = `removing ${leaving.map(({ name }) => name).join(', ')}`;
   for (const majority of majorities) warn(`${subject} ${describeLostMajority(majority)}`);
   if (regions.length > 0) warn(`${subject} leaves no pod host in ${regions.join(', ')}.`);

@@ -1,6 +1,4 @@
 /** `watershed settle`: signs an operator's choice between conflicting decisions. */
-import { because, explain } from '../../core/wording/reason.ts';
-import { CallFailed } from '../../live/client/caller.ts';
 import type { DecisionLog } from '../../live/client/decision-log.ts';
 import { adviseSettling, describeChoices, findOpposed, listChoices } from '../../live/client/fork-choices.ts';
 import type { Operator } from '../../live/client/operator.ts';
@@ -32,13 +30,7 @@ export async function settleFork(
     ...checkChoice(log, operator, entry, change),
   ];
   if (!(await confirm({ description, yes }))) throw new CommandFailed('Nothing was signed.');
-  const isNew = await operator.settle(entry).catch((error: unknown) => {
-    if (!(error instanceof CallFailed) || !error.message.includes(explain(because('document-limit'))))
-      throw error;
-    throw new CallFailed(
-      `${log.node} cannot store a changed choice; upgrade it to 0.6.0 or later, and repeat this command`,
-    );
-  });
+  const isNew = await operator.settle(entry);
   if (!isNew) printLine('You had already chosen this decision.');
   const { log: after } = await at.read(log.ids);
   const kept = after.archive!.chain.names.at(height);
@@ -59,10 +51,7 @@ function checkChoice(log: DecisionLog, { peer }: Operator, entry: string, change
   const own = choices.find(({ operator }) => operator === peer)?.entries;
   const opposed = findOpposed(choices, entry);
   if (own?.includes(entry)) return [];
-  if (change && own !== undefined && own.length > 0)
-    return [
-      'Nodes up to 0.5.0 may ignore a changed choice, and then report the fork until they are upgraded.',
-    ];
+  if (change && own !== undefined && own.length > 0) return [];
   if (opposed.length === 0)
     return own === undefined
       ? ['Your choice is not counted: you have no vote yet, or have signed both decisions.']

@@ -8,7 +8,7 @@ import { isFull, syncFolder } from '../../live/base/durable-file.ts';
 import { readIdentity } from '../../live/base/identity.ts';
 import { UnknownFormat } from '../../live/devices/stored-format.ts';
 import { UnstableCopy } from '../../live/devices/usage-database.ts';
-import { BackupError, DamageError, predatesParity, readKind } from '../../live/host/backup-format.ts';
+import { BackupError, DamageError, readKind } from '../../live/host/backup-format.ts';
 import { streamFile } from '../../live/host/backup-input.ts';
 import { checkKeysOf, readKeyFile, updateKeyFile } from '../../live/host/backup-keys.ts';
 import { Backup, checkRecords } from '../../live/host/backup.ts';
@@ -36,7 +36,7 @@ export interface BackupOptions extends JsonOption {
 }
 
 const STREAM = '-';
-/** Without --pod-keys, `backup` and `restore` only warn, as scripts for earlier releases expect. */
+/** Without --pod-keys, `backup` and `restore` only warn. */
 const EXIT_CODES: Readonly<Record<Verdict, number>> = { whole: 0, incomplete: 3, dependent: 4 };
 const SIGNALS = ['SIGINT', 'SIGTERM', 'SIGHUP'] as const;
 
@@ -50,7 +50,6 @@ export function backup(folder: string, file: string, options: BackupOptions): Pr
     const isUpdate = podKeys !== undefined && existsSync(podKeys);
     // Fail before the long copy if the key file cannot be updated.
     if (isUpdate) await checkKeyFile(podKeys, passphrase, id);
-    const isConversion = isUpdate && (await predatesParity(podKeys));
     const job = new Backup(folder);
     const { progress } = job;
     const bar = new ProgressBar('backing up');
@@ -80,10 +79,6 @@ export function backup(folder: string, file: string, options: BackupOptions): Pr
         `${isUpdate ? 'Updated' : 'Created'} ${podKeys}, with ${counted(count, 'pod key')}. Keep only its newest version, on another machine.`,
       );
     }
-    if (isConversion)
-      printNote(
-        `${podKeys} was converted from the format of 0.4.0, which can no longer read it; restore your earlier backups with 0.5.0 or later`,
-      );
     if (job.links.size > 0) printNote(`symbolic links are not backed up: ${[...job.links].join(', ')}`);
     const assessment = job.assess(saved);
     const verdict = reportAssessment(assessment, {

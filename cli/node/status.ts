@@ -115,8 +115,7 @@ function print(found: NodeStatus): void {
     const meaning = members.every((member) => member.state === 'left') ? SAFE_TO_STOP_ALONE : SAFE_TO_STOP;
     if (found.stop.isSafe) for (const line of wrap(meaning, 78)) console.log(`  ${line}`);
     for (const { message } of found.stop.reasons) printLine(`  ${escapeControls(message)}`);
-  } else if (pid !== null && cluster !== null)
-    printLine('\nSafe to stop: unknown. The node is starting, or runs an earlier release.');
+  } else if (pid !== null && cluster !== null) printLine('\nSafe to stop: unknown. The node is starting.');
 }
 
 function printRemedy(remedy: string): void {

@@ -30,10 +30,7 @@ export function addSimulationCommands(program: CliCommand): void {
       'stop early, e.g. 90s or 5min; the verdict is then "unknown" unless a check has failed',
     )
     .option('--out <dir>', 'output folder (default: runs/<scenario>-<seed>)')
-    .renamedOption(
-      '--storm',
-      new Option('--random-faults', 'inject the random faults that `fuzz` generates for this seed'),
-    )
+    .addOption(new Option('--random-faults', 'inject the random faults that `fuzz` generates for this seed'))
     .addOption(checksOption())
     .addOption(fastOption())
     .option('--trace', 'write every message to trace.jsonl')
@@ -56,8 +53,7 @@ export function addSimulationCommands(program: CliCommand): void {
       'with --seeds: number of parallel runs; otherwise: split one run across n cores, without checks or output files',
       positiveNumber,
     )
-    .renamedOption(
-      '--show',
+    .addOption(
       new Option(
         '--metrics <words>',
         'with --seeds: print only metrics whose names contain one of these words, e.g. served,pay',
@@ -190,7 +186,7 @@ function findConflict(options: StudyOptions): string | null {
       ? '--excel requires --seeds; for a single run, use `watershed tables RUN --excel`'
       : null;
   }
-  if ('storm' in options)
+  if ('randomFaults' in options)
     return '--random-faults cannot be combined with --seeds; use `watershed fuzz` instead';
   const single = ['seed', 'until', 'trace', 'quiet', 'verbose'].find((name) => name in options);
   return single === undefined

@@ -30,7 +30,7 @@ export interface RunOptions extends ModeOptions {
   readonly seed?: number;
   readonly until?: string;
   readonly out?: string;
-  readonly storm?: boolean;
+  readonly randomFaults?: boolean;
   readonly trace?: boolean;
   readonly json?: boolean;
   readonly quiet?: boolean;
@@ -41,7 +41,7 @@ export interface RunOptions extends ModeOptions {
 /** Loads the scenario and parses `--until`. If either is invalid, prints the problem and returns null. */
 export function readRun(
   file: string,
-  { set, seed, until, storm, ...mode }: RunOptions,
+  { set, seed, until, randomFaults: storm, ...mode }: RunOptions,
 ): { readonly scenario: ResolvedScenario; readonly untilUs: number | undefined } | null {
   const settings = settingsOf(set);
   const seeded = settings === null ? null : loadToRun(file, seed, settings);
@@ -127,7 +127,10 @@ async function record(
 }
 
 /** A run with --until, random faults or fewer checks gets its own folder, so that it does not displace the plain run. */
-function nameRun({ name, seed, isFast }: ResolvedScenario, { storm, until, checks }: RunOptions): string {
+function nameRun(
+  { name, seed, isFast }: ResolvedScenario,
+  { randomFaults: storm, until, checks }: RunOptions,
+): string {
   const special = [
     storm === true ? '-storm' : '',
     until === undefined ? '' : `-until-${until}`,

@@ -1,4 +1,3 @@
-import { listCounts } from '../../sim/invariants/aliases.ts';
 import type { Summary } from '../../sim/record/summary.ts';
 import type { ResolvedExpectations } from '../../sim/scenario/expect/resolved-expectations.ts';
 import { clip, formatNumber, wrap, type Say } from '../terminal/lines.ts';
@@ -25,7 +24,7 @@ export function expectsNothing({
 
 /** Says how many invariants were exercised, how often, and which were violated. */
 function describeInvariants({ invariants }: Summary): string {
-  const all = listCounts(invariants);
+  const all = Object.entries(invariants);
   const tested = all.filter(([, { checked }]) => checked > 0);
   const checks = tested.reduce((sum, [, { checked }]) => sum + checked, 0);
   const broken = all.filter(([, { violated }]) => violated > 0);
@@ -38,7 +37,7 @@ function describeInvariants({ invariants }: Summary): string {
 
 function listViolated({ invariants }: Summary): string[] {
   return Object.entries({ guarantee: 'guarantees', internal: 'internal checks' }).flatMap(([tier, label]) => {
-    const names = listCounts(invariants)
+    const names = Object.entries(invariants)
       .filter(([, count]) => count.tier === tier && count.violated > 0)
       .map(([name]) => name);
     return names.length === 0 ? [] : wrap(`${label} violated: ${names.join(', ')}`, 70);

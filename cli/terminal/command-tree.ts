@@ -7,7 +7,7 @@ export function commandLineOf(command: Command): string {
 }
 
 export function findSubcommand(group: Command, word: string | undefined): Command | undefined {
-  return group.commands.find((one) => [one.name(), ...one.aliases()].includes(word ?? ''));
+  return group.commands.find((one) => one.name() === word);
 }
 
 /** Like `findSubcommand`, but ends the program with suggestions if there is none. */

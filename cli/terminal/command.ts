@@ -1,4 +1,4 @@
-/** Commander's `Command` with examples and hidden aliases, and the options and parsers that several commands share. */
+/** Commander's `Command` with examples , and the options and parsers that several commands share. */
 import { readFileSync } from 'node:fs';
 import {
   Command,
@@ -72,12 +72,10 @@ export class CliCommand extends Command {
     return this.option('--json', help);
   }
 
-  /** Lists subcommands by name only, and hides their former names. */
+  /** Lists subcommands by name only. */
   override createHelp(): Help {
     const help = super.createHelp();
-    const usageOf = help.commandUsage.bind(help);
     help.subcommandTerm = (command) => command.name();
-    help.commandUsage = (command) => usageOf(command).replace(/\|[\w-]+/, '');
     return help;
   }
 
@@ -109,10 +107,9 @@ export class CliCommand extends Command {
   private applyGatewayOptions(): Promise<void> | undefined {
     const { gateway, ca } = this.opts<{ gateway?: string; ca?: string }>();
     // --federation also accepts a gateway's URL. An option on the command line overrides the environment.
-    const federation = this.options.find(({ long }) => long === '--federation')?.attributeName();
-    if (gateway !== undefined && federation !== undefined) {
+    if (gateway !== undefined && this.options.some(({ long }) => long === '--federation')) {
       const isTyped = (name: string): boolean => this.getOptionValueSource(name) === 'cli';
-      if (!isTyped(federation)) this.setOptionValue(federation, gateway);
+      if (!isTyped('federation')) this.setOptionValue('federation', gateway);
       else if (isTyped('gateway')) this.error('error: give either --gateway or --federation, not both');
     }
     return ca === undefined ? undefined : this.trust(ca);
@@ -125,14 +122,6 @@ export class CliCommand extends Command {
     } catch (error) {
       this.error(`error: --ca ${ca}: expected a PEM file with a certificate (${(error as Error).message})`);
     }
-  }
-
-  /** Adds an option, with its former name `oldFlag` as a hidden alias. Both set the property named after `oldFlag`. */
-  renamedOption(oldFlag: string, option: Option): this {
-    const alias = new Option(option.flags.replace(option.long!, oldFlag)).hideHelp();
-    if (option.parseArg !== undefined) alias.argParser(option.parseArg);
-    option.attributeName = () => alias.attributeName();
-    return this.addOption(option).addOption(alias);
   }
 }
 

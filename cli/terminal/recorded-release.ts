@@ -9,9 +9,8 @@ const noted = new Set<string>();
 export function noteRecordedRelease(file: string): void {
   if (!file.endsWith('.json') || noted.has(file)) return;
   noted.add(file);
-  // Release 0.1.0 wrote its version only into the summary.
   const isInRun = basename(file) === 'scenario.json';
-  const version = versionIn(file) ?? (isInRun ? versionIn(join(dirname(file), 'summary.json')) : null);
+  const version = (isInRun ? versionIn(join(dirname(file), 'summary.json')) : null) ?? versionIn(file);
   const note = findNeededRelease(`the run of ${file}`, version);
   if (note !== null) printNote(note);
 }

@@ -25,8 +25,7 @@ export function addTestingCommands(program: CliCommand): void {
     .addOption(checksOption())
     .option('--verbose', 'also list the internal checks, faults, adversaries and events')
     .option('--json', 'print failures and coverage as JSON')
-    .renamedOption(
-      '--keep',
+    .addOption(
       new Option(
         '--save-baseline',
         "save these runs' metrics as the baseline that later runs are compared with",
@@ -54,10 +53,7 @@ export function addTestingCommands(program: CliCommand): void {
       "failing seed that `fuzz` reported; without it, the scenario's own faults are used",
       wholeNumber,
     )
-    .renamedOption(
-      '--no-storm',
-      new Option('--no-random-faults', "with --seed: use the scenario's own faults, as `run` does"),
-    )
+    .addOption(new Option('--no-random-faults', "with --seed: use the scenario's own faults, as `run` does"))
     .addOption(checksOption())
     .option('--keep-federation', 'keep all clusters, nodes and links; shrink the faults, load and duration')
     .option('--minutes <n>', 'time limit, after which no further run starts', parseMinutes)

@@ -88,8 +88,8 @@ function findObstacle({ suites, driver }: ConformanceReport, host: string | unde
     return 'the node is not ready; test it once it has started and been admitted to a cluster';
   if (failures.length === 0 || driver !== 'live') return null;
   if (failures.every(({ what, refusal }) => what === ADMISSION_CHECK.what && refusal === 'NOT_ADMITTED')) {
-    const reach = host === undefined ? '' : `it can connect back to --host ${host}, `;
-    return `the node did not admit the tester (${failures[0].detail}); check that ${reach}it runs release 0.3.0 or later, and that the invitation is less than an hour old`;
+    const reach = host === undefined ? '' : `it can connect back to --host ${host}, and that `;
+    return `the node did not admit the tester (${failures[0].detail}); check that ${reach}the invitation is less than an hour old`;
   }
   if (failures.every(({ suite, refusal }) => suite === MODELS.name && refusal === 'NOT_ADMITTED'))
     return "the node takes no model orders from the first --operator; the node's owner can list that key under `admins` in node.yaml";

@@ -4,7 +4,6 @@ import { describeExpectations, listUnchecked, type Expectation } from '../../sim
 import { expectationsUnderFaults } from '../../sim/generators/base/expectations.ts';
 import type { Campaign } from '../../sim/fuzz/fuzz.ts';
 import { swarmOf } from '../../sim/generators/independent.ts';
-import { formerNameOf, resolveAlias } from '../../sim/invariants/aliases.ts';
 import type { ResolvedScenario } from '../../sim/scenario/resolved.ts';
 import { COLUMNS, counted, printLine } from '../terminal/lines.ts';
 import { printFinding, type FindingContext } from './finding-report.ts';
@@ -55,7 +54,7 @@ export function createReport(
   const unchecked = listUnchecked(scenario.expectations, { ...scenario, expectations });
   const counts = { ...guarantees, ...internalChecks };
   const unevaluated = always.filter(
-    (name) => (counts[resolveAlias(name)] ?? 0) === 0 && !unchecked.some((one) => one.name === name),
+    (name) => (counts[name] ?? 0) === 0 && !unchecked.some((one) => one.name === name),
   );
   const passed = unevaluated.length > 0 ? 'vacuous' : 'pass';
   return {
@@ -81,14 +80,6 @@ export function createReport(
     faultPairs,
     maliciousRoles,
   };
-}
-
-/** Repeats the count of each renamed check under its earlier name, for programs that read `--json`. */
-export function withFormerNames(report: FuzzReport): FuzzReport {
-  const internalChecks = { ...report.internalChecks };
-  for (const [name, count] of Object.entries(report.internalChecks))
-    internalChecks[formerNameOf(name) ?? name] = count;
-  return { ...report, internalChecks };
 }
 
 /** Prints the verdict and the failures, and then how much a verdict of "nothing found" covers. */

@@ -16,14 +16,7 @@ import { parseSeeds } from '../experiments/seed-range.ts';
 import { USAGE } from '../terminal/usage.ts';
 import { readBaseline, campaignFingerprint, baselinePath, writeBaseline } from './baseline-file.ts';
 import { withChecks, type Checks } from '../../sim/checks/suspensions.ts';
-import {
-  GENERATED,
-  createReport,
-  printCoverage,
-  printReport,
-  withFormerNames,
-  type FuzzReport,
-} from './fuzz-report.ts';
+import { GENERATED, createReport, printCoverage, printReport, type FuzzReport } from './fuzz-report.ts';
 import { describePlan, describeProgress } from './fuzz-progress.ts';
 import { clearProgressLine, showProgressLine } from '../terminal/progress-line.ts';
 import { withFastMode } from '../../sim/base/fast-mode.ts';
@@ -37,7 +30,7 @@ export interface FuzzOptions {
   readonly redis?: string;
   readonly minutes?: number;
   readonly json?: boolean;
-  readonly keep?: boolean;
+  readonly saveBaseline?: boolean;
   readonly checks?: Checks;
   readonly verbose?: boolean;
 }
@@ -51,7 +44,7 @@ export async function fuzzScenarios(files: readonly string[], options: FuzzOptio
   }
   const exchange = parseQueueOption(options);
   const isGenerated = files.length === 0;
-  if (isGenerated && options.keep === true) {
+  if (isGenerated && options.saveBaseline === true) {
     printError(
       '--save-baseline needs a scenario file, because generated federations differ from seed to seed',
     );
@@ -102,7 +95,7 @@ export async function fuzzScenarios(files: readonly string[], options: FuzzOptio
     const completed = done === 0 ? null : `${seeds.from}..${seeds.from + done - 1}`;
     const [baseline, usual] = isGenerated
       ? [null, 'generated federations have no baseline']
-      : compareWithBaseline(file, scenario, campaign, options.keep === true);
+      : compareWithBaseline(file, scenario, campaign, options.saveBaseline === true);
     const report = createReport(campaign, scenario, completed);
     campaigns.push({ ...report, usual });
     if (options.json === true) continue;
@@ -112,7 +105,7 @@ export async function fuzzScenarios(files: readonly string[], options: FuzzOptio
     if (baseline !== null) printLine(`\n${baseline}`);
   }
   stop.close();
-  if (options.json === true) console.log(JSON.stringify({ campaigns: campaigns.map(withFormerNames) }));
+  if (options.json === true) console.log(JSON.stringify({ campaigns }));
   const worst = (['violated', 'unknown', 'vacuous'] as const).find((one) =>
     campaigns.some(({ verdict }) => verdict === one),
   );

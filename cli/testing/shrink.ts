@@ -30,7 +30,7 @@ export interface ShrinkFindingOptions {
   readonly seed?: number;
   readonly out?: string;
   /** If false, use the scenario's own faults even with a seed. */
-  readonly storm?: boolean;
+  readonly randomFaults?: boolean;
   readonly keepFederation?: boolean;
   readonly checks?: Checks;
   readonly minutes?: number;
@@ -45,7 +45,7 @@ export async function shrinkFederation(options: ShrinkFindingOptions): Promise<n
     );
     return USAGE;
   }
-  const faults = options.storm === false ? '' : ' --random-faults';
+  const faults = options.randomFaults === false ? '' : ' --random-faults';
   const folder = out === undefined ? 'runs' : dirname(out);
   const { file, command } = saveFederation(seed, folder, `${faults}${checkFlags(options.checks)}`);
   printLine(`saved the federation of seed ${seed}; to run it at its full size:`);
@@ -55,7 +55,7 @@ export async function shrinkFederation(options: ShrinkFindingOptions): Promise<n
 
 /** `watershed shrink`: finds the smallest scenario with the same failure, and writes it to a file for `run`. */
 export async function shrinkFinding(file: string, options: ShrinkFindingOptions): Promise<number> {
-  const { seed, storm = true, keepFederation = false, checks = 'all' } = options;
+  const { seed, randomFaults: storm = true, keepFederation = false, checks = 'all' } = options;
   const flags = checkFlags(checks);
   const session = new Session(options);
   const isFaulty = seed !== undefined && storm;

@@ -78,13 +78,11 @@ function hashFile(file: string): string {
   return hashBytes(bytes);
 }
 
-/** Refuses changes about audits that some members could not read, and warns of the levels that they would end. */
+/** Warns of the levels that changes about audits would end. */
 export async function checkAuditChanges(context: TrustContext, changes: readonly Change[]): Promise<void> {
   const own = changes.filter(({ what }) => CHANGES[what] === 'auditor' || CHANGES[what] === 'audits');
   if (own.length === 0) return;
   const view = await readTrust(context);
-  if (view.auditing === undefined)
-    throw new CallFailed(`audits need release 0.3.0 or later; upgrade ${context.url}`);
   const namesOf = (isAffected: (node: NodeTrust) => boolean): string =>
     view.nodes.flatMap((node) => (isAffected(node) ? node.name : [])).join(', ');
   const left = view.auditors.filter(

@@ -16,7 +16,7 @@ import { quoteForShell } from '../../formats/shell.ts';
 import { UsageError } from '../terminal/usage.ts';
 import { KEY_ID_PATTERN, openTrust, readReportOf, readTrust, type TrustContext } from './session.ts';
 import { formatDay } from './show.ts';
-import { explainReceived } from '../../core/wording/released.ts';
+import { explain } from '../../core/wording/reason.ts';
 
 interface GrantOptions extends ClusterOptions {
   /** The lifetime in microseconds. */
@@ -152,9 +152,7 @@ export async function rule(
       const ruling = { ...terms, signature: signHash(identity, hashRuling(ids, terms)) };
       const { fault: error } = await caller.ask(RULE, { ruling }, TRUST_RESULT);
       if (error !== '')
-        throw new CallFailed(
-          `${caller.card.name} reports a problem with the change: ${explainReceived(error)}`,
-        );
+        throw new CallFailed(`${caller.card.name} reports a problem with the change: ${explain(error)}`);
       rulings.push(ruling);
       printLine(escapeControls(`${node.name} is ${describeEffect(ruling)}.`));
     }
@@ -199,7 +197,7 @@ async function confirm(context: TrustContext, view: TrustView, rulings: readonly
 
 /** Returns the warnings for the bridges that the rulings demote. */
 function listBridgeWarnings(view: TrustView, wanted: readonly Wanted[]): string[] {
-  if (!view.mayHavePartners) return [];
+  if (!view.hasPartners) return [];
   const bridges = view.nodes.filter(({ types }) => types.includes('bridge'));
   const demoted = wanted.filter(({ node, ceiling }) => ceiling < COMMUNITY && bridges.includes(node));
   const isTrusted = (node: NodeTrust): boolean =>

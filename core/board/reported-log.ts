@@ -23,7 +23,7 @@ interface Reader {
 
 export function writeLog(ids: Pure, founding: Genesis, archive: Archive): string {
   const decided = documentsIn(archive, 0, 1 + archive.decisions.length);
-  // Resolutions have their own field, because release 0.5.0 refuses the whole log if it cannot store one of them.
+  // Resolutions have their own field, because an invalid one is skipped, while an invalid document voids the whole log.
   const resolutions = openDocumentsOf(archive, 'resolution').map((resolution) => documentOf({ resolution }));
   return JSON.stringify({
     format: 1,

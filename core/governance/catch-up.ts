@@ -9,8 +9,8 @@
  * 3. The renewal replaces the void certificate, even if that would have lasted longer (`renewOwn`).
  *
  * Safety: an offer is only a hint. The node verifies each entry against the one before, whoever sent it, and members add
- * the node only once its certificate passes `admit`. The signers at each date remain a function of the log alone, so
- * releases that send no offers derive the same ones. A removed node is not among a board's admissions, and gets no offer.
+ * the node only once its certificate passes `admit`. The signers at each date remain a function of the log alone.
+ * A removed node is not among a board's admissions, and gets no offer.
  */
 import type { Peer } from '../kernel/peers.ts';
 import { mark } from '../kernel/marks.ts';

@@ -36,7 +36,7 @@ function itemOf([name, version = 0]: Claim): Item {
   return { key: new Digest().text(name).hex(), version };
 }
 
-/** In a reply, this replaces an item that the member is still reading from disk. Earlier releases ignore it. */
+/** In a reply, this replaces an item that the member is still reading from disk. */
 const VERIFYING = itemOf(['verifying']);
 
 /** Returns the members that could take a holding over, including those that are down. */

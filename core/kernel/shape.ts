@@ -123,7 +123,7 @@ export function optional<T>(item: Shape<T>): Shape<T | null> {
   return createShape('optional', { item: item as Shape });
 }
 
-/** An optional field appended to a message body. A trailing null is not encoded, so old and new nodes interoperate. */
+/** An optional field at the end of a message body or a file. A trailing null takes no bytes. */
 export function trailingField<T>(item: Shape<T>): Shape<T | null> {
   return createShape('optional', { item: item as Shape, isLate: true });
 }

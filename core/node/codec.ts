@@ -4,8 +4,7 @@ import { measureVarint, type Refusal } from '../kernel/bytes.ts';
 import { Envelope, type AnyEnvelope } from '../kernel/envelope.ts';
 import { typeOfKind, isKnownType } from '../schema/kinds.ts';
 import { KINDS } from './protocol.ts';
-/** The wire format version. The decoder rejects any other. */
-export const WIRE_VERSION = 1;
+import { PROTOCOL } from './version.ts';
 const MAGIC = 0x57;
 /** The maximum size of an envelope, excluding referenced content. */
 export const MAX_ENVELOPE_BYTES = 1 << 20;
@@ -15,7 +14,7 @@ export class Encoder extends DocumentEncoder {
   envelope(envelope: Envelope): Uint8Array {
     const writer = this.begin();
     writer.byte(MAGIC);
-    writer.byte(WIRE_VERSION);
+    writer.byte(PROTOCOL);
     writer.varint(envelope.kind);
     this.peer(envelope.from);
     this.peer(envelope.to);
@@ -34,7 +33,7 @@ export function decodeEnvelope(bytes: Uint8Array, ids: Ids, into: AnyEnvelope): 
   const decoder = new Decoder(bytes);
   const { reader } = decoder;
   if (reader.byte() !== MAGIC) return reader.refusal ?? 'bad-magic';
-  if (reader.byte() !== WIRE_VERSION) return reader.refusal ?? 'bad-version';
+  if (reader.byte() !== PROTOCOL) return reader.refusal ?? 'bad-version';
   const kind = reader.varint();
   if (reader.refusal !== null) return reader.refusal;
   if (!isKnownType(typeOfKind(kind))) return 'unknown-type';

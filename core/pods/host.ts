@@ -31,7 +31,6 @@ import {
   metadataKey,
   savedCountersKey,
   podKey,
-  RELEASES_KEY,
 } from '../schema/pod-records.ts';
 import { DELETING } from './base/request-state.ts';
 import {
@@ -86,7 +85,6 @@ export function restorePods(node: Node, pods: PodHost, key: string, record: Disk
     pods.isQuarantined = record.podAbsence.isQuarantined;
     pods.unconfirmedUs = record.podAbsence.unconfirmedUs;
   }
-  if (record.podReleases !== null) pods.releases = record.podReleases;
   if (record.podLaw !== null) {
     const metadata = record.podLaw as PodEntry['law'];
     const entry = pods.entries.get(metadata.pod) ?? createEntry(pods, metadata);
@@ -293,9 +291,6 @@ function storeKnownHosts(step: Step, pods: PodHost): void {
     const record = isOpen ? recordOf({ podAbsence: { isQuarantined, unconfirmedUs } }) : null;
     writes.push({ key: ABSENCE_KEY, record });
   }
-  pods.haveReleasesChanged = false;
-  if (pods.releases.length > 0)
-    writes.push({ key: RELEASES_KEY, record: recordOf({ podReleases: pods.releases }) });
   pods.circleStoring = store(step, 'pods', writes);
 }
 
@@ -314,7 +309,7 @@ export function onPodHostAlarm(step: Step, pods: PodHost): void {
   if (isRenewing) advanceMajority(step, pods);
   reconcile(step, pods);
   const isTimeOld = step.now.wallUs - pods.seenWallUs > recordIntervalUs(step.node);
-  if (!pods.isCircleStored || pods.haveReleasesChanged || isTimeOld) storeKnownHosts(step, pods);
+  if (!pods.isCircleStored || isTimeOld) storeKnownHosts(step, pods);
   onOperationsAlarm(step, pods);
   onRepairAlarm(step, pods);
   if (step.now.monoUs >= pods.nextPullUs) proceedPulls(step, pods);

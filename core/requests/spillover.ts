@@ -61,7 +61,7 @@ function mayLeave({ scope, hasLeft, want, bridges }: Search): boolean {
 
 /** Returns true if a node meets the condition of another cluster's request, or if there is none. */
 function beatsOffer(estimate: Estimate, { waitUs, withinUs }: Search): boolean {
-  return waitUs === 0 || (withinUs > 0 ? estimate.completionUs < withinUs : estimate.waitUs < waitUs);
+  return waitUs === 0 || estimate.completionUs < withinUs;
 }
 
 /** Rounds a time for a message. A faulty node's report can make an estimate arbitrarily large. */

@@ -12,7 +12,7 @@ interface Capability {
  * them (R8.2-1). A name must never be reused.
  */
 export const CAPABILITIES: Readonly<Record<string, Capability>> = {
-  /** Nodes before 0.3.0 overflow by default only once this is enabled. `docs/studies/overflow-threshold.md` compares other values. */
+  /** This value is also the default. `docs/studies/overflow-threshold.md` compares other values. */
   overflow: {
     about: 'a request that would queue locally is offered to peered clusters with free capacity',
     usual: { leaveAfterUs: 500 * MS_US },

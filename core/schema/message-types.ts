@@ -12,12 +12,10 @@ export const TYPES = [
 ] as const;
 
 /**
- * Kinds come in blocks of 256, each with 32 operations of every type and 32 unused numbers. Releases up to 0.3.0 know
- * only the first block. The others are the extended range.
+ * Kinds come in blocks of 256, each with 32 operations of every type and 32 unused numbers.
  */
 const BLOCK_KINDS = 256;
 const BLOCK_OPERATIONS = 32;
-export const FIRST_EXTENDED_OPERATION = BLOCK_OPERATIONS;
 export const OPERATION_COUNT = 256;
 const KIND_COUNT = (OPERATION_COUNT / BLOCK_OPERATIONS) * BLOCK_KINDS;
 
@@ -63,11 +61,6 @@ export function kindOf(type: MessageType, operation: number): number {
 /** Returns the index of a kind's type in TYPES, or `TYPES.length` if it has none. */
 export function typeOfKind(kind: number): number {
   return kind < KIND_COUNT ? Math.floor((kind % BLOCK_KINDS) / BLOCK_OPERATIONS) : TYPES.length;
-}
-
-/** Returns true for a kind that a live node sends only to peers whose greeting lists it. */
-export function isExtendedKind(kind: number): boolean {
-  return kind >= BLOCK_KINDS;
 }
 
 /** A message of an unknown type is rejected. An unknown operation of a known type is ignored and counted. */

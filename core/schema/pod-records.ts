@@ -136,8 +136,6 @@ export const leaseBody = record({
   region: name,
   /** True if the sender's clock has jumped, and it wants to compare clocks. */
   wantsClock: trailingField(flag),
-  /** Unused since release 0.5.0. It keeps the later fields in place. */
-  removed: trailingField(list(peer, MAX_KNOWN_HOSTS)),
   /** Sent by pod hosts, which get a report in the reply. */
   majority: trailingField(hostQueryShape),
 });
@@ -167,8 +165,6 @@ export const leasedBody = record({
   isQuarantined: trailingField(flag),
   /** Present if the request set `wantsClock`. */
   clock: trailingField(clockReadingShape),
-  /** Unused since release 0.5.0. It keeps the later fields in place. */
-  removed: trailingField(list(peer, MAX_KNOWN_HOSTS)),
   /** For a readmitted host, the time of the latest removal after which it has quarantined its replicas. */
   removedWallUs: trailingField(integer),
   /** The latest position in the host's inventory of replicas. */
@@ -176,11 +172,6 @@ export const leasedBody = record({
   majority: trailingField(hostReportShape),
   /** After a salvage, the time up to which consents and API keys are void. */
   voidedWallUs: trailingField(integer),
-  /**
-   * Sent to pod hosts. Releases up to 0.5.0 neither send nor receive it. If the caller has not seen this boot yet, it lists
-   * the other hosts that are known to run a later release.
-   */
-  upgraded: trailingField(list(peer, MAX_KNOWN_HOSTS)),
 });
 const podWriteFields = record({
   policy: podPolicyShape,
@@ -263,7 +254,7 @@ const podWrittenFields = record({
   /** True if only one host stores the write, because no second host is allowed or available. */
   isFragile: flag,
   primary: peer,
-  /** True if the file's details were stored. Hosts of an earlier release cannot store them. */
+  /** True if the file's details were stored. */
   hasDetails: trailingField(flag),
   /** True if a later write has already replaced this one. */
   isSuperseded: trailingField(flag),

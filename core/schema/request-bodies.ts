@@ -40,10 +40,10 @@ export type Find = Readonly<Of<typeof findBody>>;
 export const crossBody = record({
   want: requestSpecShape,
   path: list(name, 8),
-  /** For spillover, the expected wait in the origin cluster, which the receiver must beat. Null means no such condition. */
+  /** For spillover, the expected wait in the origin cluster. Null unless the request is an offer. */
   waitUs: trailingField(integer),
   priority: trailingField(priorityShape),
-  /** For spillover, the completion time to beat. It takes the place of `waitUs`, which remains for 0.2.0 bridges. */
+  /** For spillover, the completion time to beat. */
   withinUs: trailingField(integer),
 });
 export type Cross = WithOptional<Of<typeof crossBody>, 'priority' | 'withinUs'>;

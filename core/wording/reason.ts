@@ -4,7 +4,7 @@
  * The core states a reason as a code with arguments, and `explain` turns it into English with the table in `tables/`.
  * Digests and simulated message sizes cover only the code and the arguments, so the wording can change freely. Codes
  * are published, and must keep their meaning and their arguments. `reason-shape.ts` encodes reasons for the network and
- * the disk, and `released.ts` reads the sentences of earlier releases.
+ * the disk.
  */
 import { BILLING } from './tables/billing.ts';
 import { CANDIDATES } from './tables/candidates.ts';
@@ -38,7 +38,7 @@ export interface CodedReason {
   readonly args: readonly (string | number | CodedReason)[];
 }
 
-/** A string is text from outside this core, such as a device's error or an earlier release's sentence. '' means none. */
+/** A string is text from outside this core, such as a device's error . '' means none. */
 export type Reason = CodedReason | string;
 
 /** Wherever a wording takes a string, the argument may be another reason. */

@@ -47,7 +47,7 @@ export function toBase64(bytes: Uint8Array): string {
 }
 
 /** Splits a frame's payload into separate buffers. Returns null if the frame is malformed. */
-export function splitContents(marks: unknown, run: unknown): unknown[] | null {
+function splitContents(marks: unknown, run: unknown): unknown[] | null {
   if (!Array.isArray(marks) || !(run instanceof Uint8Array)) return null;
   let at = 0;
   const contents = (marks as unknown[]).map((mark) => {

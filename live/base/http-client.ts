@@ -13,6 +13,7 @@ import { once } from 'node:events';
 import { connect } from 'node:tls';
 import { pinOf } from './gateway-invitation.ts';
 import { FINAL_REFUSAL, TEMPORARY_REFUSAL, unanswered, type CallOutcome } from './call-outcome.ts';
+import { OWN_PROTOCOL_HEADER } from './protocol.ts';
 
 /** Node abandons each address of a name but the last after this time. Its default, 250 ms, is less than some round trips. */
 const ADDRESS_ATTEMPT_MS = 1_000;
@@ -254,7 +255,7 @@ const MIN_UPLOAD_RATE = 16;
 /** Sends a request and reads the response, which may take any time as long as data keeps arriving. Throws ExchangeError. */
 export async function exchange(
   url: string,
-  request: Omit<RequestInit, 'body' | 'signal'> & Pick<ClientRequest, 'body' | 'isThirdParty'>,
+  request: Omit<RequestInit, 'body' | 'signal' | 'headers'> & Omit<ClientRequest, 'signal'>,
   { silentMs, maxBytes = Infinity, onData, signal }: ExchangeOptions,
 ): Promise<Answer> {
   const silence = new AbortController();
@@ -268,7 +269,12 @@ export async function exchange(
   signal?.addEventListener('abort', abort);
   try {
     signal?.throwIfAborted();
-    const init = { ...request, signal: silence.signal } as ClientRequest;
+    const own = request.isThirdParty ? {} : OWN_PROTOCOL_HEADER;
+    const init = {
+      ...request,
+      headers: { ...own, ...request.headers },
+      signal: silence.signal,
+    } as ClientRequest;
     const { ok, status, statusText, headers, body } = await clientFetch(url, init, silentMs);
     const bytes = await readReply(body, maxBytes, (piece) => {
       clearTimeout(timer);

@@ -17,7 +17,6 @@ export const KEY_FILE = 'key.pem';
 const USER_FOLDER = 'user';
 /** Domain separation: a signature of one kind is never valid as another kind. */
 const DOCUMENT_DOMAIN = Buffer.from('watershed document\0');
-const FRAME_DOMAIN = Buffer.from('watershed frame\0');
 const HELLO_DOMAIN = Buffer.from('watershed hello\0');
 const REQUEST_DOMAIN = Buffer.from('watershed request\0');
 /** Size limit of a node's id table, and the part of it that unauthorised peers may fill. */
@@ -158,23 +157,6 @@ export async function confirmOwnSignature(
   }
 }
 
-/** The position of a signed frame: the connection's nonce and the sequence number. */
-interface FramePosition {
-  readonly nonce: Uint8Array;
-  readonly n: number;
-}
-
-/** Signs an envelope together with its position on the connection. Returns 64 bytes. */
-export function signFrame(identity: Identity, place: FramePosition, bytes: Uint8Array): Buffer {
-  return sign(null, frameMessage(place, bytes), identity.privateKey);
-}
-
-function frameMessage({ nonce, n }: FramePosition, bytes: Uint8Array): Buffer {
-  const order = Buffer.alloc(8);
-  order.writeBigUInt64BE(BigInt(n));
-  return Buffer.concat([FRAME_DOMAIN, nonce, order, bytes]);
-}
-
 /** Signs a challenge to prove that this key belongs to the node at the address. */
 export function signHello(identity: Identity, challenge: Uint8Array, address: string): Buffer {
   return sign(null, helloMessage(challenge, address), identity.privateKey);
@@ -265,10 +247,6 @@ export class LiveIds implements Pure {
     if (this.verified.size >= MAX_CACHED_SIGNATURES) this.verified.delete(this.verified.keys().next().value!);
     this.verified.set(signature, hash);
     return true;
-  }
-
-  verifyFrame(publicKey: string, place: FramePosition, bytes: Uint8Array, signature: Uint8Array): boolean {
-    return this.check(publicKey, frameMessage(place, bytes), signature);
   }
 
   verifyHello(publicKey: string, challenge: Uint8Array, address: string, signature: Uint8Array): boolean {

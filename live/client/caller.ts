@@ -12,7 +12,6 @@ import { memberIdIn } from '../base/relay-path.ts';
 import { authorizeAt } from '../base/signed-request.ts';
 import { urlOf } from '../net/link.ts';
 import { explain, reasonField, type Reason, type CodedReason } from '../../core/wording/reason.ts';
-import { upgradeReason } from '../../core/wording/released.ts';
 import { adoptTime, gatewayNowMs } from './gateway-clock.ts';
 import {
   CallError,
@@ -22,6 +21,7 @@ import {
   type CallOutcome,
 } from '../base/call-outcome.ts';
 import { GatewayRefused } from './gateway-calls.ts';
+import { findNodeMismatch, UPGRADE_REQUIRED } from '../base/protocol.ts';
 
 const CONNECT_MS = 5_000;
 /** The longest time for which a node holds an HTTP request open. */
@@ -38,8 +38,7 @@ export class CallFailed extends CallError {
 }
 
 /** Returns the error for a reason that a node gave. Its message starts with `context`. */
-export function rejection(context: string, received: Reason, code: string | null = null): CallFailed {
-  const reason = upgradeReason(received);
+export function rejection(context: string, reason: Reason, code: string | null = null): CallFailed {
   return Object.assign(
     new CallFailed(`${context}: ${explain(reason)}`, outcomeOf(code, 'POST')),
     { code },
@@ -75,7 +74,6 @@ export interface NodeCard {
   readonly cluster: string;
   readonly region: string;
   readonly types: readonly string[];
-  /** 0 if the node runs an earlier release that does not report it. */
   readonly bootNumber: number;
   /** Names of the installed models. */
   readonly models: readonly string[];
@@ -223,11 +221,14 @@ export async function readCard(address: string, reader: Identity | null = null):
   adoptTime(address, answer['wallMs'], sentMs);
   const {
     manifest,
-    bootNumber = 0,
+    bootNumber,
     isGuarded = false,
-  } = answer as Partial<NodeCard> & { manifest?: NodeCard };
+  } = answer as unknown as Pick<NodeCard, 'bootNumber'> & { isGuarded?: boolean; manifest?: NodeCard };
   const { name } = answer;
   if (typeof name !== 'string' || typeof manifest?.id !== 'string') throw notANode(address);
+  const mismatch = findNodeMismatch(answer['protocol']);
+  if (mismatch !== null)
+    throw Object.assign(new CallFailed(`${address}: ${mismatch}`), { code: 'UPGRADE_REQUIRED' });
   const { id, cluster, region, types } = manifest;
   if (isGuarded && reader !== null && !('load' in answer)) answer = await readFrom(address, path, reader, id);
   const { load } = answer as { load?: { installedModels?: string[] } };
@@ -260,7 +261,8 @@ export async function readFrom(
   if (code === 'NOT_SIGNED' && reader === null)
     throw new CallFailed(`${address} answers only signed requests; name the folder of your key with --key`);
   const isDenied =
-    [401, 403, 502, 503].includes(response.status) || (!response.ok && memberIdIn(address) !== null);
+    [401, 403, UPGRADE_REQUIRED, 502, 503].includes(response.status) ||
+    (!response.ok && memberIdIn(address) !== null);
   if (isDenied && typeof detail === 'string')
     throw Object.assign(new CallFailed(detail, outcomeOf(code, 'GET')), {
       code: typeof code === 'string' ? code : null,

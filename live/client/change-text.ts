@@ -108,9 +108,9 @@ export interface ChangeOptions {
   readonly removeNode?: readonly string[];
   readonly threshold?: number;
   readonly rule?: readonly string[];
-  readonly export?: readonly string[];
+  readonly modelExport?: readonly string[];
   readonly peering?: readonly string[];
-  readonly model?: readonly string[];
+  readonly modelVersion?: readonly string[];
   readonly join?: readonly string[];
   /** Node ids. */
   readonly attestor?: readonly string[];
@@ -140,9 +140,10 @@ export function readChanges(wanted: ChangeOptions, log: DecisionLog): Change[] {
       const isForGood = field === 'lastsUs' && value === 0;
       return changeOf('track', { name: `${track}.${field}`, value: isForGood ? NEVER_US : value });
     }),
-    ...(['export', 'peering', 'model', 'join'] as const).flatMap((what) =>
-      (wanted[what] ?? []).map((text) => readSwitch(what, text)),
-    ),
+    ...(wanted.modelExport ?? []).map((text) => readSwitch('export', text)),
+    ...(wanted.peering ?? []).map((text) => readSwitch('peering', text)),
+    ...(wanted.modelVersion ?? []).map((text) => readSwitch('model', text)),
+    ...(wanted.join ?? []).map((text) => readSwitch('join', text)),
     ...(['attestor', 'publisher', 'auditor'] as const).flatMap((role) =>
       (wanted[role] ?? []).map((text) => readRole(role, text, log)),
     ),

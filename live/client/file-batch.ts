@@ -30,7 +30,6 @@ const FULL_QUOTAS: Readonly<Record<string, 'space' | 'files'>> = {
   'pod-disk-full': 'space',
   'owner-pod-share': 'files',
   'pod-limit': 'files',
-  'pod-limit-until-upgrade': 'files',
   'owner-tombstone-share': 'files',
   'tombstone-limit': 'files',
 };

@@ -1,8 +1,7 @@
 /** Checks a listed file before a transfer relies on it. */
-import { countContents, type FileState, type ListedPod } from './pod-listing.ts';
+import type { ListedPod } from './pod-listing.ts';
 import { GatewayRefused, type PodOwner } from './pod-owner.ts';
-import { isKeyMissing } from './pod-reader.ts';
-import type { OpenVersion, TransferOptions } from './pod-responses.ts';
+import type { TransferOptions } from './pod-responses.ts';
 
 /** The time without progress after which a download asks the hosts about damage. */
 const STALL_MS = 3_000;
@@ -60,36 +59,4 @@ async function isBeyondRepair(owner: PodOwner, number: number): Promise<boolean>
     places.some(({ isDamaged }) => isDamaged) &&
     places.every(({ isSilent, isDamaged, sizes }) => !isSilent && (isDamaged || sizes.length === 0))
   );
-}
-
-/** Reads an `unchecked` pod to determine its state. Any other pod is returned without a request. */
-export async function checkFile<Pod extends ListedPod>(owner: PodOwner, pod: Pod): Promise<Pod> {
-  if (pod.state !== 'unchecked') return pod;
-  const found = await owner.open(pod.number);
-  const versions = found.versions
-    .map(({ wallUs, content, file }) => ({ wallUs, sizeBytes: content.sizeBytes, file }))
-    .sort((one, other) => one.wallUs - other.wallUs);
-  const holders = (await owner.where(pod.number)).filter(({ sizes }) => sizes.length > 0);
-  // An intact replica with other hashes may be outdated, so it does not make up for a damaged one.
-  const intact = new Set(holders.flatMap(({ isDamaged, hashes }) => (isDamaged ? [] : hashes)));
-  let state: FileState = countContents(versions) > 1 ? 'concurrent' : 'stored';
-  if (holders.some(({ hashes }) => hashes.some((hash) => !intact.has(hash)))) state = 'damaged';
-  else if (!(await haveKeys(found.versions))) state = 'unreadable';
-  else if (found.mayBeStale || holders.length === 0) state = 'unconfirmed';
-  return { ...pod, state, versions, vector: found.vector };
-}
-
-/** All chunks of a version have the same key, so the first one decides. */
-async function haveKeys(versions: readonly OpenVersion[]): Promise<boolean> {
-  try {
-    for (const version of versions) {
-      const pieces = version.download();
-      await pieces.next();
-      await pieces.return(undefined);
-    }
-    return true;
-  } catch (error) {
-    if (isKeyMissing(error)) return false;
-    throw error;
-  }
 }

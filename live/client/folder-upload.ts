@@ -9,7 +9,6 @@ import type { PodPolicy } from '../../core/schema/pod-terms.ts';
 import type { Vector } from '../../core/schema/pod-version.ts';
 import type { ByteSource } from '../base/byte-source.ts';
 import { fullQuotaOf, sha256Of, type BatchFile, type BatchResult, type FileOutcome } from './file-batch.ts';
-import { checkFile } from './file-check.ts';
 import { pathKeyOf, splitPath } from './file-paths.ts';
 import { DetailsCipher } from './pod-details.ts';
 import { groupByPath, type FilePod, type Library, type LibraryPod } from './pod-library.ts';
@@ -143,7 +142,7 @@ export class FolderUpload {
     const raced = new Set<string>();
     for (const [path, { number, sha256 }] of this.written) {
       const pod = byNumber.get(number);
-      if (pod === undefined || pod.state === 'unchecked') continue;
+      if (pod === undefined) continue;
       if (pod.state !== 'deleted' && pod.versions.every(({ file }) => file?.sha256 === sha256)) continue;
       raced.add(path);
       const detail = pod.versions.some(({ file }) => file?.sha256 === sha256)
@@ -159,9 +158,8 @@ export class FolderUpload {
     local: LocalFile,
     options: TransferOptions,
   ): Promise<FileOutcome | Conflict> {
-    const listed = this.byPath.get(pathKeyOf(local.path));
-    if (listed === undefined) return this.create(local, options);
-    const pods = await Promise.all(listed.map((pod) => checkFile(this.owner, pod)));
+    const pods = this.byPath.get(pathKeyOf(local.path));
+    if (pods === undefined) return this.create(local, options);
     const versions = pods.flatMap((pod) => pod.versions);
     const sha256 = await withSource(local, async (source) =>
       versions.some(({ file }) => file?.sizeBytes === source.size) ? sha256Of(source, options.signal) : '',
@@ -240,11 +238,6 @@ export class FolderUpload {
     );
     if (result.isSuperseded)
       throw new Error('another device has stored a newer version; repeat the upload to compare them');
-    if (!result.hasDetails)
-      throw GatewayRefused.definitely(
-        'NO_DETAILS',
-        'file names cannot be stored until the gateway and the pod hosts are upgraded',
-      );
     const { number } = policy.terms;
     this.plan.seen?.set(local.path, sha256);
     this.written.set(local.path, { number, sha256 });

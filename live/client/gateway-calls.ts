@@ -6,10 +6,11 @@ import { hashBytes, type Identity } from '../base/identity.ts';
 import { memberIdIn } from '../base/relay-path.ts';
 import { fieldsOf, parseJson } from '../base/json-shape.ts';
 import { codeOf, explain, reasonField, type Reason, type CodedReason } from '../../core/wording/reason.ts';
-import { reasonOfJson } from '../../core/wording/released.ts';
 import { adoptTime, gatewayNowMs, hasClockJumped, MAX_CORRECTION_MS } from './gateway-clock.ts';
 import { MIN_BYTES_PER_MS } from '../base/minimum-rate.ts';
 import { CallError, noteAccepted } from '../base/call-outcome.ts';
+import { reasonOfJson } from '../../core/wording/reason-shape.ts';
+import { findNodeMismatch, UPGRADE_REQUIRED } from '../base/protocol.ts';
 
 /** A gateway refused the request, or no gateway responded. */
 export class GatewayRefused extends CallError {
@@ -52,8 +53,6 @@ export interface Gateway {
   readonly region: string;
   /** True if the gateway applies the route policy at this address, as all but the nodes of `watershed live` do. */
   readonly isGuarded: boolean;
-  /** False for release 0.3.0 and earlier, which cannot transfer a pod in chunks. */
-  readonly hasPodChunks: boolean;
 }
 
 export interface Call {
@@ -86,8 +85,6 @@ export interface Call {
   readonly signal?: AbortSignal;
   /** Returns a reason to skip a gateway, or null. */
   readonly findFault?: (gateway: Gateway) => string | null;
-  /** True to skip gateways that cannot transfer a pod in chunks. */
-  readonly needsPodChunks?: boolean;
   /** The URL of the gateway to try first. */
   readonly preferredUrl?: string;
 }
@@ -105,7 +102,7 @@ const ABSENT_MS = 8_000;
 /** Transient errors, which are worth retrying. */
 const TRANSIENT_CODES: readonly string[] = ['NOT_READY', 'OVERLOADED', 'UNKNOWN_OUTCOME', 'UNREACHABLE'];
 const NOT_A_NODE = 'NOT_A_NODE';
-const OLD_GATEWAY = 'OLD_GATEWAY';
+const OTHER_PROTOCOL = 'UPGRADE_REQUIRED';
 const WRONG_CLOCK = 'WRONG_CLOCK';
 const UNTRUSTED = 'UNTRUSTED_GATEWAY';
 
@@ -224,12 +221,6 @@ export class GatewayCalls {
     const gateway = await this.identify(url, Math.min(ROUND_TRIP_MS, Math.max(1, endMs - performance.now())));
     const error = call.findFault?.(gateway) ?? null;
     if (error !== null) throw GatewayRefused.definitely('ELSEWHERE', error);
-    if (call.needsPodChunks === true && !gateway.hasPodChunks) {
-      // The next call must notice an upgrade.
-      this.known.delete(url);
-      const detail = `files above 4 MiB need an upgrade of ${gateway.name}`;
-      throw GatewayRefused.definitely(OLD_GATEWAY, detail);
-    }
     const leftMs = Math.max(1, Math.floor(endMs - performance.now()));
     const waitMs = Math.min(call.waitMs ?? DEFAULT_WAIT_MS, leftMs);
     const target = `${call.path}${call.path.includes('?') ? '&' : '?'}waitMs=${Math.min(MAX_WAIT_MS, waitMs)}`;
@@ -283,20 +274,21 @@ export class GatewayCalls {
         ? {}
         : { Authorization: authorizeAt(this.identity, id, 'GET', '/v1/node', '', gatewayNowMs(url)) };
     const sentMs = performance.now();
-    const { ok, bytes: answer } = await send(
-      url,
-      `${url}/v1/node`,
-      { silentMs: Math.ceil(withinMs) },
-      { method: 'GET', headers },
-    );
-    if (!ok && id !== null) throw refusalOf({ name: url }, answer);
+    const {
+      ok,
+      status,
+      bytes: answer,
+    } = await send(url, `${url}/v1/node`, { silentMs: Math.ceil(withinMs) }, { method: 'GET', headers });
+    if (status === UPGRADE_REQUIRED || (!ok && id !== null)) throw refusalOf({ name: url }, answer);
     const gateway = gatewayOf(url, answer);
     if (gateway === null)
       throw GatewayRefused.definitely(
         NOT_A_NODE,
         `${url}: this server is not a Watershed node; watershed live prints the addresses of its nodes`,
       );
-    const { wallMs } = fieldsOf(parseJson(answer, url), url);
+    const { wallMs, protocol } = fieldsOf(parseJson(answer, url), url);
+    const mismatch = findNodeMismatch(protocol);
+    if (mismatch !== null) throw GatewayRefused.definitely(OTHER_PROTOCOL, `${url}: ${mismatch}`);
     if (!adoptTime(url, wallMs, sentMs)) throw wrongClock(Number(wallMs));
     this.known.set(url, gateway);
     return gateway;
@@ -316,7 +308,8 @@ function wrongClock(gatewayMs: number): GatewayRefused {
 /** Returns true if the refusal is specific to this gateway, so that another may succeed. */
 function isGatewaySpecific({ code, reason }: GatewayRefused): boolean {
   return (
-    ['ELSEWHERE', NOT_A_NODE, OLD_GATEWAY, WRONG_CLOCK, UNTRUSTED].includes(code) || isRegionRefusal(reason)
+    ['ELSEWHERE', NOT_A_NODE, OTHER_PROTOCOL, WRONG_CLOCK, UNTRUSTED].includes(code) ||
+    isRegionRefusal(reason)
   );
 }
 
@@ -354,10 +347,7 @@ async function send(
 /** Returns null if the response is not a node description. */
 function gatewayOf(url: string, answer: Uint8Array): Gateway | null {
   try {
-    const { name, manifest, isGuarded, hasPodChunks } = fieldsOf(
-      JSON.parse(Buffer.from(answer).toString('utf8')),
-      url,
-    );
+    const { name, manifest, isGuarded } = fieldsOf(JSON.parse(Buffer.from(answer).toString('utf8')), url);
     const { id, cluster, region } = fieldsOf(manifest, url);
     return {
       url,
@@ -366,7 +356,6 @@ function gatewayOf(url: string, answer: Uint8Array): Gateway | null {
       cluster: String(cluster),
       region: String(region),
       isGuarded: isGuarded === true,
-      hasPodChunks: hasPodChunks === true,
     };
   } catch {
     return null;

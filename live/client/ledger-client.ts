@@ -38,7 +38,7 @@ export interface BillingInfo {
   readonly genesis: string;
   readonly billing: Billing;
   readonly tariffs: readonly TariffInForce[];
-  /** Why the response may lack usage records or ledger entries (R2-12), or null. Releases up to 0.3.0 never say. */
+  /** Why the response may lack usage records or ledger entries (R2-12), or null.  */
   readonly incomplete: string | null;
 }
 
@@ -89,8 +89,8 @@ export interface LedgerReport extends BillingInfo {
   /** All documents by name, including reversed entries and proposed tariffs. Empty unless an operator asks. */
   readonly documents: ReadonlyMap<string, LedgerDocument>;
   readonly bills: readonly Transaction[];
-  /** Oldest first. Null unless an operator asks a gateway of release 0.4.0 or later. */
-  readonly memos: readonly Memo[] | null;
+  /** Oldest first. Empty unless an operator asks. */
+  readonly memos: readonly Memo[];
   /** By account id. Empty unless an operator asks with `asOfUs`. */
   readonly charges: ReadonlyMap<string, Charges>;
   /** Gateways that did not respond. */
@@ -101,7 +101,7 @@ export function memosOf(
   { memos }: Pick<LedgerReport, 'memos'>,
   topic: MemoTopic,
 ): { subject: string; text: string; wallUs: number }[] {
-  return (memos ?? [])
+  return memos
     .filter(({ entry }) => entry.startsWith(`${topic} `))
     .map(({ entry, reason, wallUs }) => ({ subject: entry.slice(topic.length + 1), text: reason, wallUs }));
 }
@@ -147,7 +147,7 @@ export async function readLedger(
       records: null,
       documents: new Map(),
       bills: [],
-      memos: null,
+      memos: [],
       charges: new Map(),
       silent: [],
     };
@@ -176,10 +176,10 @@ export async function readLedger(
   return { ...reported, ...mergeLedgers(all, ids), memos: mergeMemos(all), charges, silent };
 }
 
-function mergeMemos(answers: readonly Record<string, unknown>[]): Memo[] | null {
-  const lists = answers.map(({ memos }) => memos).filter((memos): memos is Memo[] => Array.isArray(memos));
-  if (lists.length === 0) return null;
-  const distinct = new Map(lists.flat().map((memo) => [JSON.stringify(memo), memo]));
+function mergeMemos(answers: readonly Record<string, unknown>[]): Memo[] {
+  const distinct = new Map(
+    answers.flatMap(({ memos }) => memos as Memo[]).map((memo) => [JSON.stringify(memo), memo]),
+  );
   return sortMemos([...distinct.values()]);
 }
 

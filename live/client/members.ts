@@ -17,7 +17,8 @@ export async function listMembers(gateways: readonly string[], reader: Identity 
   for (const gateway of gateways) {
     try {
       const { members } = await readFrom(gateway, '/v1/members', reader);
-      if (!Array.isArray(members)) throw new CallFailed(`${gateway} lists no members; upgrade it`);
+      if (!Array.isArray(members))
+        throw new CallFailed(`${gateway} lists no members; check that it is a gateway`);
       return (members as Member[]).map((one, i) => ({
         ...one,
         url: i === 0 ? gateway : resolveUrl(gateway, one.url),

@@ -23,7 +23,7 @@ import { callAdmin } from '../folder/admin-socket.ts';
 import type { ListedModel } from '../http/models/listed-models.ts';
 import { rejection } from './caller.ts';
 import type { NodeManifest } from './node-manifest.ts';
-import { reasonOfJson } from '../../core/wording/released.ts';
+import { reasonOfJson } from '../../core/wording/reason-shape.ts';
 
 /** Downloads, trials and handovers are slow, and admission waits for operators. */
 const ORDER_MS = 24 * 3_600_000;

@@ -65,7 +65,6 @@ export class PodCalls {
       try {
         const { answer, url } = await this.gateways.askAny({
           ...call,
-          needsPodChunks: true,
           preferredUrl: this.preferredUrl,
         });
         this.preferredUrl = url;

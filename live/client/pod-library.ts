@@ -122,8 +122,7 @@ function hadContents({ name, number, vector }: RecordedPod): boolean {
 }
 
 export function usedBytesOf(pods: readonly ListedPod[]): number {
-  // Hosts of release 0.5.0 do not say which of their versions are outdated.
-  const versions = pods.flatMap((pod) => (pod.state === 'unchecked' ? pod.versions.slice(-1) : pod.versions));
+  const versions = pods.flatMap((pod) => pod.versions);
   return versions.reduce((sum, { sizeBytes }) => sum + sizeBytes, 0);
 }
 

@@ -22,8 +22,6 @@ export type FileState =
   | 'concurrent'
   /** A silent host may have a later version, or the hosts with this one are in quarantine. */
   | 'unconfirmed'
-  /** The state depends on a host of release 0.5.0 or earlier, whose list does not report it. See `checkFile`. */
-  | 'unchecked'
   /** Every reachable replica of a current version is damaged. */
   | 'damaged'
   /** No reachable host has both an intact replica of a current version and its key. */
@@ -56,11 +54,9 @@ interface VersionReport {
   readonly wallUs: number;
   readonly sizeBytes: number;
   readonly details: string | null;
-  /** Null if only hosts of release 0.5.0 or earlier report the version. */
-  write: { dot: Dot; context: Dot[] } | null;
+  readonly write: { dot: Dot; context: Dot[] };
   /** The pages that list the version without a defect. Each host lists a pod on one page, so they count replicas. */
   readonly pages: number[];
-  isOnOldHost: boolean;
   isIntact: boolean;
   isReadable: boolean;
   isServed: boolean;
@@ -84,8 +80,6 @@ export class PodListing {
   private readonly checks: Map<string, Promise<boolean>>;
   private readonly known = new Map<number, KnownPod>();
   private readonly reports = new Map<number, VersionReport[]>();
-  /** The pods whose versions a host of release 0.3.0 or earlier has omitted. */
-  private readonly unlisted = new Set<number>();
   private pageCount = 0;
 
   /** @param checks a cache of signature checks, because every host lists the same documents */
@@ -102,7 +96,6 @@ export class PodListing {
     const page = this.pageCount++;
     for (const entry of pods) {
       if (entry.deletion === '') this.erased.add(entry.number);
-      if (entry.versions === undefined) this.unlisted.add(entry.number);
       this.addVersions(entry, page, isQuarantined === true);
     }
     for (const pod of await Promise.all(pods.map((entry) => this.verify(entry)))) {
@@ -124,23 +117,17 @@ export class PodListing {
     return pods;
   }
 
-  private addVersions({ number, versions = [] }: PodListEntry, page: number, isQuarantined: boolean): void {
+  private addVersions({ number, versions }: PodListEntry, page: number, isQuarantined: boolean): void {
     const { ids } = this.calls;
     const reports = this.reports.get(number) ?? [];
     this.reports.set(number, reports);
-    for (const { wallUs, details, sizeBytes = 0, dot, context, isDamaged, lacksKey } of versions) {
-      const write =
-        dot === undefined
-          ? null
-          : {
-              dot: fromJson(dotShape, dot, ids, 'dot'),
-              context: fromJson(vectorShape, context, ids, 'context'),
-            };
+    for (const { wallUs, details, sizeBytes, dot, context, isDamaged, lacksKey } of versions) {
+      const write = {
+        dot: fromJson(dotShape, dot, ids, 'dot'),
+        context: fromJson(vectorShape, context, ids, 'context'),
+      };
       let report = reports.find(
-        (one) =>
-          one.wallUs === wallUs &&
-          one.details === details &&
-          (one.write === null || write === null || isSameDot(one.write.dot, write.dot)),
+        (one) => one.wallUs === wallUs && one.details === details && isSameDot(one.write.dot, write.dot),
       );
       if (report === undefined) {
         report = {
@@ -149,17 +136,14 @@ export class PodListing {
           details,
           write,
           pages: [],
-          isOnOldHost: false,
           isIntact: false,
           isReadable: false,
           isServed: false,
         };
         reports.push(report);
       }
-      report.write ??= write;
-      report.isOnOldHost ||= write === null;
       if (!isDamaged && !lacksKey) report.pages.push(page);
-      if (write === null || isDamaged) continue;
+      if (isDamaged) continue;
       report.isIntact = true;
       report.isReadable ||= !lacksKey;
       report.isServed ||= !lacksKey && !isQuarantined;
@@ -170,9 +154,9 @@ export class PodListing {
     if (policy === null) return { number, policy, state: 'deleted', versions: [], vector: [] };
     const { cipher, gateways, ids } = this.calls;
     const reports = this.reports.get(number) ?? [];
-    const writes = currentVersionsOf(reports.flatMap(({ write }) => write ?? []));
+    const writes = currentVersionsOf(reports.map(({ write }) => write));
     const current = reports
-      .filter(({ write }) => write === null || writes.includes(write))
+      .filter(({ write }) => writes.includes(write))
       .sort((one, other) => one.wallUs - other.wallUs);
     const versions: ListedVersion[] = [];
     for (const { wallUs, sizeBytes, details } of current) {
@@ -180,12 +164,12 @@ export class PodListing {
       versions.push({ wallUs, sizeBytes: file?.sizeBytes ?? sizeBytes, file });
     }
     const mayBeStale = this.erased.has(number) || silent.some((host) => mayHaveReplica(host, policy));
-    const isEmpty = current.length === 0 && !this.unlisted.has(number);
-    let state = this.unlisted.has(number) ? 'unchecked' : stateOf(current, versions, mayBeStale);
+    const isEmpty = current.length === 0;
+    let state = stateOf(current, versions, mayBeStale);
     if (isEmpty) state = silent.length === 0 ? 'empty' : 'unavailable';
     if (hasExpired(policy, gateways.nowMs())) state = 'expired';
     const file = versions.findLast((version) => version.file !== null)?.file;
-    const isFragile = !this.unlisted.has(number) && new Set(current.flatMap(({ pages }) => pages)).size === 1;
+    const isFragile = new Set(current.flatMap(({ pages }) => pages)).size === 1;
     return {
       number,
       policy,
@@ -230,7 +214,6 @@ function stateOf(
   versions: readonly ListedVersion[],
   mayBeStale: boolean,
 ): FileState {
-  if (current.some(({ isServed, isOnOldHost }) => isOnOldHost && !isServed)) return 'unchecked';
   // A reader can use any of several versions with the same contents.
   const lacks = (flag: 'isIntact' | 'isReadable' | 'isServed'): boolean =>
     countContents(versions.filter((_, i) => current[i]![flag])) < countContents(versions);

@@ -312,7 +312,7 @@ export class PodOwner {
     if (target !== '') return this.say(number, { withdrawals: [this.signWithdrawal(number, target)] });
     for (let after = 0; ;) {
       const everything = this.signWithdrawal(number, WITHDRAW_ALL, after + 1);
-      // Pod hosts of an earlier release use only the timestamp.
+      // The first withdrawal cancels by time, and the second by sequence number.
       const consentLog = { all: this.signWithdrawal(number, ''), withdrawals: [everything] };
       const answer = await this.say(number, consentLog);
       const isLast = answer.book.withdrawals.some(({ signature }) => signature === everything.signature);

@@ -13,7 +13,7 @@ import {
 } from '../../core/schema/pod-version.ts';
 import { collect } from '../base/byte-source.ts';
 import { hashBytes } from '../base/identity.ts';
-import { fieldsOf, fromJson, JsonError } from '../base/json-shape.ts';
+import { fromJson, JsonError } from '../base/json-shape.ts';
 import { ENCRYPTION_OVERHEAD } from '../devices/encryption.ts';
 import { storedHashOf } from '../http/base/pod-parcel.ts';
 import { ChunkPipeline } from './chunk-pipeline.ts';
@@ -57,7 +57,7 @@ export class PodReader {
   async look(): Promise<PodDescription> {
     const head = fieldsOfAnswer(await this.calls.gateways.ask(this.callFor('')));
     const found = this.parse(head);
-    const { versions, isGatewayOld: _, ...state } = await this.describe(head, found);
+    const { versions, ...state } = await this.describe(found);
     return {
       pod: String(head['pod']),
       ...state,
@@ -70,7 +70,7 @@ export class PodReader {
 
   async open(): Promise<OpenPod> {
     const { head, found, carried } = this.unpack(await this.calls.gateways.ask(this.callFor('/contents')));
-    const { versions, ...state } = await this.describe(head, found);
+    const { versions, ...state } = await this.describe(found);
     const open = ({ stored: _, ...version }: FoundVersion): OpenVersion => {
       const sources = versions
         .filter((one) => one.content.hash === version.content.hash)
@@ -204,7 +204,7 @@ export class PodReader {
     return { head, found, carried };
   }
 
-  private async describe(head: Record<string, unknown>, { policy, copy, listed, mayBeStale }: PodFound) {
+  private async describe({ policy, copy, listed, mayBeStale }: PodFound) {
     const all = [...copy.versions, ...(listed ?? [])];
     const versions: FoundVersion[] = [];
     for (const stored of all) {
@@ -220,14 +220,12 @@ export class PodReader {
       const twin = stored.content.keyId !== 0 && file === null ? versions.find(isTwin) : undefined;
       versions.push({ ...version, content: twin?.content ?? content, file, stored });
     }
-    const isGatewayOld = !('mayBeStale' in fieldsOf(head['said'], 'answer'));
-    const isMarked = isGatewayOld || mayBeStale === true;
+    const isMarked = mayBeStale === true;
     return {
       policy,
       versions,
       vector: contextAfterRead(this.calls.ids, all, isMarked),
       mayBeStale: isMarked,
-      ...(isGatewayOld && { isGatewayOld }),
     };
   }
 }

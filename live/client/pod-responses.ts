@@ -64,8 +64,6 @@ export interface OpenPod<V extends PodVersion = OpenVersion> {
   readonly receiptCount: number;
   /** True if the read may lack an acknowledged write, e.g. because a host did not respond (R6.1-8). */
   readonly mayBeStale: boolean;
-  /** Present if the gateway runs release 0.3.0 or earlier. It does not compare replicas, so `mayBeStale` is true. */
-  readonly isGatewayOld?: true;
 }
 
 export interface PodContents extends OpenPod<PodVersion & { readonly bytes: Uint8Array }> {
@@ -94,7 +92,7 @@ export interface PodWriteResult {
   readonly vector: Vector;
   readonly isFragile: boolean;
   readonly primary: string;
-  /** False if no details were sent, or if a gateway or host of release 0.3.0 or earlier dropped them. */
+  /** False if no details were sent. */
   readonly hasDetails: boolean;
   /**
    * True if a later write has already replaced this one, so that the pod does not have these contents. That happens when
@@ -136,7 +134,7 @@ export interface ReplicaState {
   readonly sizes: readonly number[];
   /** A hash of each version's stored bytes. */
   readonly hashes: readonly string[];
-  /** The host's limit for a pod. Hosts of release 0.3.0 or earlier do not report it. */
+  /** The host's limit for a pod. Absent if the host is silent. */
   readonly maxPodBytes?: number;
   /** Present if the host has found damage, and has not repaired it yet. */
   readonly isDamaged?: true;
@@ -151,11 +149,11 @@ export interface ReplicaState {
 /** A host's response about one replica. */
 export interface ReplicaResponse extends Pick<ReplicaState, 'maxPodBytes' | 'isDamaged'> {
   readonly region: string;
-  /** Hosts of an earlier release omit `isSealed` (encrypted). */
   readonly versions: readonly {
     readonly hash: string;
     readonly sizeBytes: number;
-    readonly isSealed?: boolean;
+    /** True if the version is encrypted. */
+    readonly isSealed: boolean;
   }[];
   readonly policyVersion: number;
   readonly isDeleted: boolean;
@@ -165,7 +163,7 @@ export interface ReplicaResponse extends Pick<ReplicaState, 'maxPodBytes' | 'isD
 export interface PodHostEntry {
   readonly name: string;
   readonly url: string;
-  /** Present if the gateway has the host's admission, and runs release 0.6.0 or later. */
+  /** Present if the gateway has the host's admission. */
   readonly region?: string;
 }
 /** One page of an owner's pods. `next` is the cursor of the next page, if any. */
@@ -178,16 +176,14 @@ export interface PodListEntry {
   readonly number: number;
   readonly policy: unknown;
   readonly deletion: string | null;
-  /** Hosts of release 0.3.0 or earlier omit it. */
-  readonly versions?: readonly PodListVersion[];
+  readonly versions: readonly PodListVersion[];
 }
-/** Hosts of release 0.5.0 or earlier send only `wallUs` and `details`. */
 interface PodListVersion {
   readonly wallUs: number;
   readonly details: string | null;
-  readonly sizeBytes?: number;
-  readonly dot?: unknown;
-  readonly context?: unknown;
+  readonly sizeBytes: number;
+  readonly dot: unknown;
+  readonly context: unknown;
   readonly isDamaged?: true;
   readonly lacksKey?: true;
 }

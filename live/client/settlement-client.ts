@@ -21,8 +21,8 @@ export interface Transfer {
 interface SettlementsResponse {
   readonly wallMs: number;
   readonly settlements: readonly SettlementReport[];
-  /** Why the bridge may lack records of usage, or null. Absent before 0.6.0. */
-  readonly incomplete?: string | null;
+  /** Why the bridge may lack records of usage, or null. */
+  readonly incomplete: string | null;
 }
 
 /** Asks the first bridge that answers. Rejects with CallFailed. */

@@ -53,7 +53,8 @@ export function readTerm<T>({ places }: TariffInput, term: Term, read: () => T, 
   } catch (error) {
     if (!(error instanceof RangeError)) throw error;
     const place = places?.[term]?.[index];
-    throw new RangeError(`${place === undefined ? '--' : `${place}: `}${term} ${error.message}`, {
+    const flag = term === 'jobs' ? '--local-jobs' : `--${term}`;
+    throw new RangeError(`${place === undefined ? flag : `${place}: ${term}`} ${error.message}`, {
       cause: error,
     });
   }
@@ -100,7 +101,7 @@ export function readPrices(wanted: TariffInput, last: Prices): Prices {
   };
 }
 
-/** Earlier releases accepted any currency name, so the cluster's current name is always valid. */
+/** The cluster's current currency is always valid, even if it has no three-letter code. */
 function readCurrency(text: string, current: string): string {
   const code = text.normalize('NFKC').trim().toUpperCase();
   if (CURRENCY_CODE.test(code) || code === current) return code;

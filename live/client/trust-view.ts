@@ -58,8 +58,7 @@ export class TrustView {
   readonly publishers: readonly Peer[];
   readonly auditors: readonly Peer[];
   readonly auditing: TrustReport['auditing'];
-  /** False if the cluster has no peering. A node before 0.6.0 does not report that. */
-  readonly mayHavePartners: boolean;
+  readonly hasPartners: boolean;
   readonly nodes: readonly NodeTrust[];
   private readonly ids: LiveIds;
   private readonly genesis: Genesis;
@@ -72,7 +71,7 @@ export class TrustView {
     this.attestors = first.attestors.map((id) => ids.peerOf(id));
     this.publishers = first.publishers.map((id) => ids.peerOf(id));
     this.auditing = first.auditing;
-    this.mayHavePartners = first.peered?.length !== 0;
+    this.hasPartners = first.peered.length > 0;
     this.auditors = (first.auditing?.auditors ?? []).map((id) => ids.peerOf(id));
     const all = [first, ...others].flatMap(({ nodes }) => nodes);
     this.nodes = first.nodes

@@ -10,7 +10,7 @@ const VALID_MS = 45_000;
 export class ApplicantBoots {
   private readonly reports = new Map<Peer, { bootNumber: number; untilMs: number }>();
 
-  /** Ignores a missing or invalid number. Applicants up to release 0.4.0 send none. */
+  /** Ignores an invalid number. */
   record(applicant: Peer, bootNumber: unknown): void {
     this.expire();
     if (typeof bootNumber === 'number' && Number.isSafeInteger(bootNumber) && bootNumber >= 0)

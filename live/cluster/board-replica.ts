@@ -30,7 +30,6 @@ import {
 import { Sync } from './sync.ts';
 import { type LiveBoard, LEAVE_MS, liveBoard, signerOf, wallUs } from './live-board.ts';
 import { because, codeOf, explain, type Reason, type ReasonCode } from '../../core/wording/reason.ts';
-import { upgradeReason } from '../../core/wording/released.ts';
 import { JOIN_RETRY_US, TICK_US } from '../../core/board/sync-plan.ts';
 import type { UserListener } from '../http/access/user-listener.ts';
 import { submitCouncilCharter } from './drafts.ts';
@@ -260,5 +259,5 @@ export class BoardReplica {
 }
 
 function reasonOf(reply: Payload | null): Reason {
-  return reply === null ? 'it timed out' : upgradeReason(expectBody(reply, REFUSED).detail);
+  return reply === null ? 'it timed out' : expectBody(reply, REFUSED).detail;
 }

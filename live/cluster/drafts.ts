@@ -31,6 +31,7 @@ import { PeerAgent } from '../net/peer-tls.ts';
 import type { BoardReplica } from './board-replica.ts';
 import { findJoinedCouncil } from '../../core/governance/councils/following.ts';
 import { relationsOf } from '../../core/board/relations.ts';
+import { OWN_PROTOCOL_HEADER } from '../base/protocol.ts';
 
 const CALL_MS = 10_000;
 const MAX_DESCRIPTION_BYTES = 1_000_000;
@@ -142,7 +143,11 @@ export async function fetchBootNumber(
   );
   try {
     const url = new URL('/v1/node', hasAddress(card) ? card.address : 'https://outbound.invalid');
-    const response = await sendRequest(url, { agent, signal: AbortSignal.timeout(CALL_MS) });
+    const response = await sendRequest(url, {
+      agent,
+      headers: OWN_PROTOCOL_HEADER,
+      signal: AbortSignal.timeout(CALL_MS),
+    });
     const { bootNumber } = fieldsOf(
       parseJson(await readReply(response, MAX_DESCRIPTION_BYTES), 'its answer'),
       'its answer',

@@ -54,7 +54,7 @@ export class PartnerExchange {
     this.receiveCouncils(genesis, answer['councils']);
   }
 
-  /** Returns the council drafts for a partner, as JSON. They travel beside the signed report, where 0.2.0 ignores them. */
+  /** Returns the council drafts for a partner, as JSON. They travel beside the signed report. */
   councilsFor(genesis: string): unknown {
     const { drafts, ids } = this.board;
     return jsonOf(

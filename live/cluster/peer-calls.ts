@@ -5,6 +5,7 @@ import { readReply } from '../base/http-client.ts';
 import { peerRequest, WrongPeer, type Contact } from '../net/peer-tls.ts';
 import { ClusterError, MAX_BOARD_BYTES } from '../../core/board/shapes.ts';
 import { CALL_TIMEOUT_US } from '../../core/board/sync-plan.ts';
+import { PROTOCOL_HEADER, findNodeMismatch } from '../base/protocol.ts';
 
 const CALL_MS = CALL_TIMEOUT_US / 1_000;
 
@@ -14,7 +15,7 @@ export class KeyRefused extends ClusterError {}
 /** The other node did not answer. All of these requests are safe to repeat. */
 export class PeerUnreachable extends ClusterError {}
 
-/** Throws ClusterError if the node is unreachable, has the wrong key, or refuses the request. */
+/** Throws ClusterError if the node is unreachable, has the wrong key or another protocol, or refuses the request. */
 export async function callPeer(
   identity: Identity,
   { id, address }: Contact,
@@ -31,9 +32,12 @@ export async function callPeer(
       signal: AbortSignal.timeout(CALL_MS),
     });
     fields = fieldsOf(parseJson(await readReply(response, MAX_BOARD_BYTES), 'its answer'), 'its answer');
+    const mismatch = findNodeMismatch(response.headers[PROTOCOL_HEADER]);
+    if (mismatch !== null) throw new ClusterError(`${address}: ${mismatch}`);
     if (response.statusCode === 200) return fields;
     isForbidden = response.statusCode === 403;
   } catch (error) {
+    if (error instanceof ClusterError) throw error;
     if (error instanceof WrongPeer)
       throw new ClusterError(`the node at ${address} does not have the expected key; nothing was sent to it`);
     const { message, code } = error as NodeJS.ErrnoException;

@@ -65,9 +65,7 @@ export async function findPeerPort(address: string, id: string | null): Promise<
   const described = id === null ? await readFrom(address, '/v1/node').catch(() => null) : null;
   const announced = described?.['address'];
   if (described !== null && typeof announced !== 'string')
-    throw new ConformError(
-      `${address} does not name its peer port; give that port instead, or upgrade the node if it is older than 0.3.0`,
-    );
+    throw new ConformError(`${address} does not name its peer port; give that port instead`);
   const peerPort = typeof announced === 'string' ? announced : address;
   const found = await dial(peerPort, id, new LiveIds([]), ephemeralIdentity());
   if (found.url === null)

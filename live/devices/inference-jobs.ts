@@ -21,7 +21,6 @@ import { UpstreamBusy } from '../upstream/errors.ts';
 import { MAX_CONTENT_BYTES, type Contents } from './contents.ts';
 import type { Respond } from './device.ts';
 import {
-  answerToJson,
   decodeTask,
   decodeText,
   decryptPayload,
@@ -29,7 +28,6 @@ import {
   encodePiece,
   encryptPayload,
   MalformedPayload,
-  payloadType,
   type SentTask,
 } from './payloads.ts';
 import type { Agreement } from './encryption.ts';
@@ -143,11 +141,7 @@ export class InferenceJobs {
     const counts = { promptTokens, generatedTokens, provider, computedUs: computeUs, error: '' };
     // Nobody reads a trial job's answer, and a full content buffer must not count against the version.
     if (prompt.hash === TRIAL_PROMPT.hash) return { answer: prompt, ...counts };
-    // Clients of version 0.1.0 send plain text, and expect an embedding as JSON.
-    const isLegacy = output.kind === 'embeddings' && payloadType(this.read(prompt)) === null;
-    const plain = isLegacy
-      ? Buffer.from(JSON.stringify(answerToJson({ model, output })))
-      : encodeAnswer({ model, output });
+    const plain = encodeAnswer({ model, output });
     // Also encrypt for this node, because the agent's next step may need this result, even after a restart.
     const bytes =
       typeof resultKey === 'string' ? encryptPayload(plain, [resultKey, this.agreement.publicKey]) : plain;

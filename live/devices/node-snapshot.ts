@@ -1,7 +1,6 @@
 /** Saves and restores a node's state as JSON, preserving shared references. Journal files start from such snapshots. */
 import { configInForce } from '../../core/node/config-in-force.ts';
 import { findDeviceCallers } from '../../core/node/device-answers.ts';
-import { NO_FEATURES } from '../../core/node/feature-states.ts';
 import { type Node, nodeStateShape } from '../../core/node/node-state.ts';
 import type { Shape } from '../../core/kernel/shape.ts';
 import { CHUNK_BYTES } from '../../core/schema/pod-version.ts';
@@ -45,8 +44,6 @@ export function estimatePodState({ pods }: Node): number {
 /** Restores a snapshot into a node that has the same configuration and peer numbers. */
 export function restoreNode(node: Node, { objects }: NodeSnapshot): void {
   Object.assign(node, restore(objects));
-  // Snapshots from earlier releases lack the newer features.
-  node.features = { ...NO_FEATURES, ...node.features };
   node.config = configInForce(node);
   node.askers = findDeviceCallers(node);
 }

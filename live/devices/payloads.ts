@@ -5,10 +5,10 @@
  * which travels with the text and is never stored in a journal.
  *
  * Layout: magic (3 bytes), type (1), salt (16), header length (4, little-endian), JSON header, binary data. The magic is not valid UTF-8,
- * so the plain-text prompts and JSON answers of version 0.1.0 are still recognised.
+ * so a plain-text prompt is never taken for a payload.
  */
 import { randomFillSync } from 'node:crypto';
-import { isAllReasoning, isExtended, type Output, type Task, type TextDelta } from '../inference/task.ts';
+import { isAllReasoning, type Output, type Task, type TextDelta } from '../inference/task.ts';
 import {
   createKey,
   decryptContent,
@@ -23,17 +23,13 @@ const SALT_BYTES = 16;
 const SALT_AT = MAGIC.length + 1;
 const LENGTH_AT = SALT_AT + SALT_BYTES;
 const HEADER_AT = LENGTH_AT + 4;
-/**
- * The type byte is the index in this list, and is stored with agents' checkpoints. The second `task` marks an extended task.
- * Version 0.2.0 does not know that byte, so it rejects the task with NOT_TEXT instead of ignoring the new fields.
- */
-const TYPES = ['task', 'piece', 'answer', 'encrypted', 'task'] as const;
+/** The type byte is the index in this list, and is stored with agents' checkpoints. */
+const TYPES = ['task', 'piece', 'answer', 'encrypted'] as const;
 export type PayloadType = (typeof TYPES)[number];
-export const NOT_TEXT = 'the prompt or a pod is not UTF-8 text';
 /** Additional authenticated data, which keeps agents' results apart from pod contents. */
 const RESULT_CONTEXT = 'agent result';
 
-/** A task as a gateway sends it. Version 0.2.0 ignores the partition. */
+/** A task as a gateway sends it.  */
 export type SentTask = Task & { readonly cachePartition?: string };
 
 export interface ModelAnswer {
@@ -64,9 +60,7 @@ export function payloadType(bytes: Uint8Array): PayloadType | null {
 
 /** @param salt random by default. A caller passes its own when a retry must produce the same hash. */
 export function encodeTask(task: SentTask, salt?: Uint8Array): Buffer {
-  const bytes = encode('task', task, [], salt);
-  if (isExtended(task)) bytes[MAGIC.length] = TYPES.lastIndexOf('task');
-  return bytes;
+  return encode('task', task, [], salt);
 }
 
 /** Decodes a prompt. Plain text, and the answer of an agent's previous step, both become a `text` task. */
@@ -82,7 +76,7 @@ export function decodeText(bytes: Uint8Array): string {
   try {
     return new TextDecoder('utf-8', { fatal: true }).decode(bytes);
   } catch {
-    throw new MalformedPayload(NOT_TEXT);
+    throw new MalformedPayload('the prompt or a pod is not UTF-8 text');
   }
 }
 

@@ -7,6 +7,14 @@ import { join, relative, resolve } from 'node:path';
 import { json } from 'node:stream/consumers';
 import { sendRequest } from '../base/http-client.ts';
 import { CallError, unanswered } from '../base/call-outcome.ts';
+import {
+  OWN_PROTOCOL_HEADER,
+  PROTOCOL_HEADER,
+  findNodeMismatch,
+  findCallerMismatch,
+  UPGRADE_REQUIRED,
+} from '../base/protocol.ts';
+import { PROTOCOL } from '../../core/node/version.ts';
 
 export const ADMIN_SOCKET = 'admin.sock';
 /** The longest socket path that Linux, macOS and the BSDs all accept. Node silently truncates longer ones. */
@@ -18,6 +26,9 @@ const IS_WINDOWS = process.platform === 'win32';
 export class AdminError extends CallError {
   override readonly name: string = 'AdminError';
 }
+
+/** The node runs, but with another protocol number than this program. */
+export class OtherProtocol extends AdminError {}
 
 export class NodeNotRunning extends AdminError {
   override readonly name = 'NodeNotRunning';
@@ -35,7 +46,12 @@ export async function listenAdmin(folder: string, handler: RequestListener): Pro
   rmSync(file, { force: true });
   if (IS_WINDOWS) writeFileSync(file, `\\\\.\\pipe\\watershed-${randomBytes(16).toString('hex')}`);
   const { path, release } = locate(folder);
-  const server = createServer(handler);
+  const server = createServer((request, response) => {
+    response.setHeader(PROTOCOL_HEADER, PROTOCOL);
+    const error = findCallerMismatch(request.headers[PROTOCOL_HEADER]);
+    if (error === null) handler(request, response);
+    else response.writeHead(UPGRADE_REQUIRED).end(JSON.stringify({ error }));
+  });
   // `listen` creates the socket synchronously, so there is no moment at which others could open it.
   const mask = process.umask(0o077);
   try {
@@ -89,8 +105,12 @@ export async function streamAdmin(
   const late = new AbortController();
   const timer = setTimeout(() => late.abort(), CALL_MS);
   const signal = AbortSignal.any([late.signal, ...(stop ? [stop] : [])]);
-  const response = await sendAdmin(folder, { method: 'GET', path: route, signal }).catch(() => null);
-  clearTimeout(timer);
+  const response = await sendAdmin(folder, { method: 'GET', path: route, signal })
+    .catch((error: unknown) => {
+      if (error instanceof OtherProtocol) throw error;
+      return null;
+    })
+    .finally(() => clearTimeout(timer));
   if (response?.statusCode === 200) return response;
   response?.destroy();
   return null;
@@ -101,10 +121,13 @@ async function sendAdmin(
   options: Parameters<typeof sendRequest>[1],
 ): Promise<IncomingMessage> {
   const { path: socketPath, release } = locate(folder);
-  const headers = { 'content-type': 'application/json' };
-  return sendRequest(new URL('http://localhost'), { ...options, socketPath, headers, agent: false }).finally(
-    release,
-  );
+  const headers = { 'content-type': 'application/json', ...OWN_PROTOCOL_HEADER };
+  const request = { ...options, socketPath, headers, agent: false };
+  const response = await sendRequest(new URL('http://localhost'), request).finally(release);
+  const mismatch = findNodeMismatch(response.headers[PROTOCOL_HEADER]);
+  if (mismatch === null) return response;
+  response.destroy();
+  throw new OtherProtocol(`${folder}: ${mismatch}`);
 }
 
 /** Returns a name of the socket that is short enough for the system. It is valid until `release` is called. */

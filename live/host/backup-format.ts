@@ -72,16 +72,6 @@ export async function readKind(path: string): Promise<Kind | null> {
   }
 }
 
-/** Returns true if the file has the format of 0.4.0, which has no parity. */
-export async function predatesParity(path: string): Promise<boolean> {
-  const file = streamFile(path);
-  try {
-    return (await openStream(file, () => undefined)).format === 1;
-  } finally {
-    file.destroy();
-  }
-}
-
 async function openStream(
   file: AsyncIterable<Buffer>,
   onDamage: () => void,

@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { MAX_CLOCK_ERROR_MS } from '../base/signed-request.ts';
 import { checkExpiries, type Expiry } from './expiry.ts';
 import { checkHandovers } from './handover-checks.ts';
-import { adviseUpgrade } from '../net/greeting.ts';
+import { UPGRADE_ADVICE } from '../net/greeting.ts';
 import { labelOf } from './node-report.ts';
 import { explainOutages } from './outages.ts';
 import { checkReachability, listDown, listOutages, type Probes } from './reachability.ts';
@@ -355,10 +355,6 @@ function* checkUpkeep({ folder, report, members, isKeyExposed }: Facts): Generat
     if (member.incompatibility !== null)
       yield dueTo(
         [member.id],
-        error(
-          'release',
-          `${labelOf(member)}: ${member.incompatibility}`,
-          adviseUpgrade(member.release, report!.release),
-        ),
+        error('release', `${labelOf(member)}: ${member.incompatibility}`, UPGRADE_ADVICE),
       );
 }

@@ -81,23 +81,23 @@ export interface NodeReport {
   /** The other members. */
   readonly members: readonly MemberReport[];
   readonly expiries: readonly Expiry[];
-  /** The hub and local models, and the upstreams. Both are absent if the node is down or runs 0.2.0. */
+  /** The hub and local models, and the upstreams. Both are absent if the node is down . */
   readonly models?: readonly ModelReport[];
   readonly upstreams?: readonly UpstreamReport[];
-  /** Absent unless the node has started as a member and runs 0.3.0 or later. */
+  /** Absent unless the node has started as a member . */
   readonly governance?: GovernanceReport;
   /** Keys that two processes use, and API keys that predate this gateway's disk. Both are absent like `models`. */
   readonly keyConflicts?: readonly (KeyConflict & Pick<MemberReport, 'name'>)[];
   readonly unverifiedApiKeys?: number;
-  /** Null unless the node is a pod host. It is absent if the core is not running, or runs 0.3.0 or earlier. */
+  /** Null unless the node is a pod host. It is absent if the core is not running. */
   readonly pods?: (PodHealth & { readonly damageFound: number }) | null;
   /** Absent unless the node runs and its cluster has a ledger. */
   readonly billing?: BillingReport;
   /** Whether the cluster serves its members. Absent like `pods`. */
   readonly service?: Diagnosis;
-  /** The damage that the scrub could not repair. Absent unless the core runs release 0.5.0 or later. */
+  /** The damage that the scrub could not repair. Absent like `pods`. */
   readonly diskFaults?: readonly string[];
-  /** Absent unless the core runs release 0.6.0 or later. */
+  /** Absent like `pods`. */
   readonly notes?: readonly Note[];
   readonly isDiskFull: boolean;
   /** The keys of node.yaml that have changed since the node read them. */
@@ -142,7 +142,7 @@ export async function reportRunning(host: AdminHost): Promise<NodeReport> {
     const id = live.ids.idOf(peer);
     const greeting = live.transport.greetings.get(id);
     const versions = {
-      release: greeting === undefined ? null : (greeting.release ?? '0.1.0'),
+      release: greeting?.release ?? null,
       incompatibility: greeting?.fault ?? null,
     };
     members.set(peer, { id, name: live.names.get(id) ?? null, roles, address, state, ...versions });

@@ -1,5 +1,5 @@
 /** Gives the effects of unreachable nodes one cause and one next step. It performs no I/O. */
-import { adviseUpgrade } from '../net/greeting.ts';
+import { UPGRADE_ADVICE } from '../net/greeting.ts';
 import { idsOf, listNames, NEXT_STEP, shellWord, type Problem, type RecoveryStep } from '../ops/problem.ts';
 import { labelOf, type MemberReport, type NodeReport } from './node-report.ts';
 
@@ -24,13 +24,12 @@ export function explainOutages(
   for (const group of joinOutages(outages, effects)) {
     const members = group.map(({ member }) => member);
     const own = effects.filter((effect) => isEffectOf(group, effect));
-    const names = listNames(members.map((member) => ({ name: labelOf(member) })));
-    if (members.every(({ incompatibility }) => incompatibility)) {
-      const cause = `This node cannot talk to the release on ${names}, which may still serve other users. Through this node:`;
-      const remedy = adviseUpgrade(members[0]!.release, report.release);
-      for (const effect of own) explained.set(effect, { ...effect, cause, remedy });
+    if (members.some(({ incompatibility }) => incompatibility)) {
+      const explanation = explainRefusal(group);
+      for (const effect of own) explained.set(effect, { ...effect, ...explanation });
       continue;
     }
+    const names = namesOf(group);
     const cause = `${names} ${members.length === 1 ? 'is' : 'are'} down or unreachable.`;
     const remedy = [
       ...new Set(group.map((outage) => outage.remedy)),
@@ -40,11 +39,24 @@ export function explainOutages(
         ? `${NEXT_STEP} repeat the status in a few seconds, when this node has checked its majorities.`
         : `${NEXT_STEP} continue only if ${members.length === 1 ? 'the node is' : 'all these nodes are'} permanently lost. ${adviseRemoval(members, report)}`,
     ].join(' ');
-    // A refused release keeps its own remedy if other nodes are really down.
-    for (const effect of own)
-      if (effect.area !== 'release') explained.set(effect, { ...effect, cause, remedy });
+    for (const effect of own) explained.set(effect, { ...effect, cause, remedy });
   }
   return problems.map((problem) => explained.get(problem) ?? problem);
+}
+
+/** A refused node still has its data, so the remedy is never a reset or a removal, even if others are down (R5.2-6). */
+function explainRefusal(group: readonly Outage[]): { cause: string; remedy: string } {
+  const refused = group.filter(({ member }) => member.incompatibility);
+  const down = group.filter(({ member }) => !member.incompatibility);
+  const others = down.length === 0 ? '' : `, and cannot reach ${namesOf(down)}`;
+  return {
+    cause: `This node cannot talk to the release on ${namesOf(refused)}${others}. Through this node:`,
+    remedy: [UPGRADE_ADVICE, ...new Set(down.map(({ remedy }) => remedy))].join(' '),
+  };
+}
+
+function namesOf(outages: readonly Outage[]): string {
+  return listNames(outages.map(({ member }) => ({ name: labelOf(member) })));
 }
 
 /** Nodes that share an effect, such as a lost majority, need the same steps and so form one group. */

@@ -2,10 +2,9 @@
 import { X509Certificate } from 'node:crypto';
 import { existsSync, readdirSync, readFileSync, statfsSync, statSync } from 'node:fs';
 import { basename, join, resolve } from 'node:path';
-import { VERSION } from '../../core/node/version.ts';
 import { KeyError, readIdentity, type Identity } from '../base/identity.ts';
 import { listDamagedLogs } from '../devices/record-log.ts';
-import { AdminError, callAdmin, NodeNotRunning } from '../folder/admin-socket.ts';
+import { AdminError, callAdmin, NodeNotRunning, OtherProtocol } from '../folder/admin-socket.ts';
 import { diagnose, type Facts, type Problem } from './diagnosis.ts';
 import type { Expiry } from './expiry.ts';
 import { describeDeniedFiles, findDeniedFiles } from './file-access.ts';
@@ -17,7 +16,7 @@ import {
   type NodeReport,
   type UpstreamReport,
 } from './node-report.ts';
-import { isOutdated } from '../net/greeting.ts';
+import { UPGRADE_ADVICE } from '../net/greeting.ts';
 import type { CapacityReport } from '../ops/capacity-log.ts';
 import type { GovernanceReport } from '../ops/governance-report.ts';
 import type { Diagnosis } from '../ops/service-check.ts';
@@ -57,9 +56,9 @@ export interface NodeStatus extends Pick<NodeReport, 'pid'> {
   readonly upstreams: readonly UpstreamReport[];
   /** Whether an ordinary member's request for each model would be routed. */
   readonly routes: Diagnosis['routes'];
-  /** The accounts that use the node. Null unless it runs as a member, with release 0.5.0 or later. */
+  /** The accounts that use the node. Null unless it runs as a member. */
   readonly capacity: CapacityReport | null;
-  /** The pod hosts and key hosts that are refused because they run release 0.4.0 or earlier. */
+  /** The pod hosts and key hosts that are refused because they have another protocol number. */
   readonly olderHosts: readonly string[];
   readonly expiries: readonly Expiry[];
   readonly disk: Facts['disk'];
@@ -67,7 +66,7 @@ export interface NodeStatus extends Pick<NodeReport, 'pid'> {
   readonly governance: GovernanceReport | null;
   /** Null unless the node is a running pod host. */
   readonly pods: NonNullable<NodeReport['pods']> | null;
-  /** Whether the node can be stopped now. Null if it is not running, or runs release 0.3.0 or earlier. */
+  /** Whether the node can be stopped now. Null if it is not running. */
   readonly stop: StopVerdict | null;
   /** Null unless the node runs and its cluster has a ledger. */
   readonly billing: BillingReport | null;
@@ -115,7 +114,8 @@ export async function statusOf(folder: string): Promise<NodeStatus> {
       fail('process', 'The node is not running.', `Start it: watershed node start ${folder}`);
     else {
       state = 'unresponsive';
-      fail('process', error.message, 'Restart the node if this persists.');
+      if (error instanceof OtherProtocol) fail('release', error.message, UPGRADE_ADVICE);
+      else fail('process', error.message, 'Restart the node if this persists.');
     }
   }
   try {
@@ -206,17 +206,11 @@ function probeMembers(identity: Identity, report: NodeReport | null): Promise<Pr
     .sort((left, right) => +(left.state === 'alive') - +(right.state === 'alive'))
     .slice(0, MAX_PROBES);
   const isJoined = ['isolated', 'recovering', 'ready'].includes(report?.readiness?.phase ?? '');
-  const release = report?.release ?? VERSION;
   return Promise.all(
     members.map(async (member) => {
       const { id, address, state, hasExpired } = member;
       const probe = chosen.includes(member) ? await probeIfPossible(identity, id, address) : null;
       const isSilent = probe?.failure === null && state !== 'alive' && !hasExpired;
-      // Such a member may also refuse the key of an outdated node, which must not look like a removal.
-      if (isSilent && isOutdated(release) && !isOutdated(member.release ?? VERSION)) {
-        const incompatibility = `it runs, but probably refuses release ${release}, which this node runs`;
-        return { ...member, probe, incompatibility: member.incompatibility ?? incompatibility };
-      }
       const isRefusing = isSilent && isJoined && (await probeRefusal(identity, id, address));
       return { ...member, probe, isRefusing };
     }),

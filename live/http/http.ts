@@ -43,6 +43,8 @@ import { routeAsk } from './inference/ask-http.ts';
 import { routeSettlements } from './economy/settlements-http.ts';
 import { routeTrust } from './cluster/trust-http.ts';
 import { routeVouchers } from './economy/vouchers-http.ts';
+import { checkProtocol } from './access/protocol-check.ts';
+import { PROTOCOL } from '../../core/node/version.ts';
 
 const BODY_LIMIT = '512kb';
 const readJson = jsonReader(BODY_LIMIT);
@@ -76,6 +78,7 @@ export function createHttp(
   const bookkeeper = new Bookkeeper(live);
   const metrics = new Metrics(live, user, visitors, open, bookkeeper);
   const authenticator = new Authenticator(live);
+  app.use(checkProtocol);
   app.use(createGuard(live, authenticator));
   const keys = user === null ? null : new KeyRequests(live, user);
   app.use(OPENAI_PATH, openAiRouter(live, { user, keys, metrics, open, onError }));
@@ -89,7 +92,7 @@ export function createHttp(
   app.get('/v1/node', (request, response) => {
     const isStranger = isGuarded(request) && callerOf(request) === undefined;
     const known = (isStranger ? describeIdentity(live) : describeNode(live)) as object;
-    const description = { ...known, hasPodChunks: true, wallMs: Date.now() };
+    const description = { ...known, protocol: PROTOCOL, hasPodChunks: true, wallMs: Date.now() };
     response.json(isGuarded(request) ? { ...description, isGuarded: true } : description);
   });
   app.get('/metrics', async (_request, response) => {

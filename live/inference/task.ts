@@ -60,7 +60,7 @@ export interface ChatMessage {
   readonly toolCallId?: string;
 }
 
-/** Sampling fields beyond those of version 0.2.0, as OpenAI, llama.cpp and vLLM name them. */
+/** Sampling fields that only upstream servers implement, as OpenAI, llama.cpp and vLLM name them. */
 export const EXTRA_SAMPLING_FIELDS = [
   'logit_bias',
   'top_k',
@@ -118,17 +118,6 @@ export type Task =
 export function imagesOf(task: Task): string[] {
   const parts = task.kind === 'chat' ? task.messages.flatMap((message) => message.parts ?? []) : [];
   return parts.flatMap((part) => (part.type === 'text' ? [] : [part.image_url.url]));
-}
-
-/** Returns true if the task has a field that a node of version 0.2.0 would ignore. */
-export function isExtended(task: Task): boolean {
-  if (task.kind === 'text') return false;
-  if (task.kind === 'embed') return task.truncate === true;
-  return (
-    task.sampling.logprobs !== undefined ||
-    EXTENDED_FIELDS.some((name) => task.upstream[name] !== undefined) ||
-    (task.kind === 'chat' && task.messages.some(({ parts, reasoning }) => (parts ?? reasoning) !== undefined))
-  );
 }
 
 /** Why generation ended. `cancelled` means that the job's signal was aborted. */

@@ -8,7 +8,6 @@ import {
   element,
   fold,
   loaded,
-  note,
   paged,
   paragraph,
   problem,
@@ -83,7 +82,6 @@ function listWarnings({ session, tasks }: FilesTab): Child[] {
   const { failure, library } = session.files;
   const { pods, gaps, silentHosts } = library;
   const hidden = pods.filter((pod) => pod.contents === 'unknown' && isNameless(pod)).length;
-  const unchecked = pods.filter(({ state }) => state === 'unchecked').length;
   const unlisted = gaps.filter(({ number }) => number !== undefined);
   const forget = async (number: number, path: string): Promise<Child> => {
     if (!confirm(`Delete ${path} everywhere? This cannot be undone.`)) return false;
@@ -97,8 +95,6 @@ function listWarnings({ session, tasks }: FilesTab): Child[] {
       problem(
         `This list may be incomplete, because there is no answer from ${silentHosts.join(', ')}. ${hidden > 0 ? `${counted(hidden, 'file')} cannot be shown. ` : ''}Refresh it later.`,
       ),
-    unchecked > 0 &&
-      note(`This list cannot show damage to ${counted(unchecked, 'file')} until the service is upgraded.`),
     unlisted.length > 0 &&
       fold(counted(unlisted.length, 'missing file'), () =>
         stack(

@@ -1,5 +1,4 @@
 /** Writes to an existing pod: finishes its upload, replaces its contents or changes its name. */
-import { checkFile } from '../client/file-check.ts';
 import { cleanName, pathKeyOf, pathOf } from '../client/file-paths.ts';
 import { groupByPath } from '../client/pod-library.ts';
 import { GatewayRefused, versionsWithPrefix, type PodOwner } from '../client/pod-owner.ts';
@@ -35,7 +34,7 @@ async function write(
   options: TransferOptions,
 ): Promise<Child> {
   const file = { name, folder, type: chosen.type, modifiedMs: chosen.lastModified };
-  const { isFragile, hasDetails, isSuperseded } = await owner.upload(policy, chosen, {
+  const { isFragile, isSuperseded } = await owner.upload(policy, chosen, {
     ...options,
     context: vector,
     file,
@@ -47,7 +46,6 @@ async function write(
   const sentences = [
     `${name} is stored.`,
     isFragile && 'Only one computer has it so far, so keep your own copy.',
-    !hasDetails && 'Other devices will not see its name, because the service needs an upgrade.',
   ];
   return paragraph(sentences.filter(Boolean).join(' '), 'good');
 }
@@ -74,7 +72,7 @@ export async function replaceFile(
   await files.refresh([pod.number]);
   const listed = files.find(pod.number);
   if (!listed?.policy) throw new Error('This file is no longer listed.');
-  const { versions, vector } = await checkFile(owner, listed);
+  const { versions, vector } = listed;
   const lines = [
     `Replace the contents of ${pod.name} with ${file.name}? This cannot be undone.`,
     ...versions.map(

@@ -44,8 +44,6 @@ const REFUSALS: Readonly<Record<string, string>> = {
   'pod-disk-full': STORAGE_FULL,
   'pod-limit':
     'The service has reached its limit on the number of files. Delete some files, or ask your operator to raise it.',
-  'pod-limit-until-upgrade':
-    'The service has reached its limit on the number of files, and deleting does not help. Ask your operator to upgrade it.',
   'tombstone-limit':
     'The service has reached its limit on records of deleted files. Ask your operator to raise it.',
   'owner-tombstone-share': 'Your quota for records of deleted files is full. Ask your operator to raise it.',

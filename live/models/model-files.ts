@@ -36,7 +36,7 @@ export interface PackedModel {
 
 const COPY_BYTES = 4 * 1024 * 1024;
 
-/** Packs a version deterministically. A single ONNX file stays unwrapped, so that earlier releases can load it. */
+/** Packs a version deterministically. A single ONNX file stays unwrapped, so that its hash is that of the file. */
 export function packModel({ graph, files }: Pick<ModelFiles, 'graph' | 'files'>): PackedModel {
   const parts = files.toSorted((left, right) => (left.name < right.name ? -1 : 1));
   if (parts.length > 1) {

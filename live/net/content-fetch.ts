@@ -8,6 +8,7 @@ import { withHttps, type PeerAgent } from './peer-tls.ts';
 import type { Ref } from '../../core/kernel/shape.ts';
 import { urlOf } from './link.ts';
 import { MIN_WINDOW_BYTES, RATE_WINDOW_MS } from '../base/minimum-rate.ts';
+import { OWN_PROTOCOL_HEADER } from '../base/protocol.ts';
 
 /** Idle timeout for one attempt. */
 const SILENT_MS = 5_000;
@@ -95,7 +96,11 @@ async function resume(
   const timer = setTimeout(() => silence.abort(), SILENT_MS);
   const headers = { authorization: `Bearer ${findToken()}`, range: `bytes=${part.have}-` };
   try {
-    const response = await sendRequest(url, { agent, headers, signal: silence.signal });
+    const response = await sendRequest(url, {
+      agent,
+      headers: { ...headers, ...OWN_PROTOCOL_HEADER },
+      signal: silence.signal,
+    });
     if (response.statusCode !== 206) {
       response.destroy();
       return response.statusCode! >= 500;

@@ -7,12 +7,12 @@ import { MAX_ENVELOPE_BYTES } from '../../core/node/codec.ts';
 import { MAX_CARRIED_BYTES } from '../../core/pods/access/contents.ts';
 import { NO_ADDRESS } from '../../core/schema/admission-documents.ts';
 import { idOfPublicKey, type Identity, type LiveIds } from '../base/identity.ts';
-import { emitParcel, type Parcel } from './downgrade.ts';
-import { isOutdated, OWN_GREETING, readGreeting, type PeerGreeting } from './greeting.ts';
+import { OWN_GREETING, readGreeting, type PeerGreeting } from './greeting.ts';
 import type { Instance } from './instances.ts';
 import { LinkWatch } from './link-watch.ts';
 import { PeerAgent, withHttps } from './peer-tls.ts';
 import { Tunnel } from './tunnel.ts';
+import { bareFrame, type OutgoingFrame } from '../base/frames.ts';
 
 export const MAX_FRAME_BYTES = MAX_ENVELOPE_BYTES + MAX_CARRIED_BYTES;
 /** Limits on the messages per peer that wait for a connection. The oldest are dropped first. */
@@ -35,14 +35,14 @@ export const LINK_NONCE = Buffer.alloc(32);
 /** Maximum number of DNS records to try for one name. */
 const MAX_RECORDS = 8;
 
-interface QueuedParcel {
-  readonly parcel: Parcel;
+interface QueuedFrame {
+  readonly frame: OutgoingFrame;
   readonly sinceMs: number;
 }
 
 export interface LinkEvents {
-  /** Called with the peer's release and wire versions, compatible or not. Returns false to refuse the peer. */
-  onGreeted(greeting: PeerGreeting): boolean;
+  /** Called with the peer's greeting, whether or not it has this node's protocol number. */
+  onGreeted(greeting: PeerGreeting): void;
   /** Called when the peer reports another process with this node's key. */
   onConflict(conflict: unknown): void;
   /** Called for a frame from the peer, which uses this connection if it has no address for us. */
@@ -72,11 +72,10 @@ export class Link {
   private readonly instance: Instance;
   private readonly addresses: () => readonly string[];
   private readonly events: LinkEvents;
-  private greeting: PeerGreeting | null = null;
   private socket: Socket | null = null;
   private tunnel: Tunnel | null = null;
   private watch: LinkWatch | null = null;
-  private queue: QueuedParcel[] = [];
+  private queue: QueuedFrame[] = [];
   private timer: NodeJS.Timeout | undefined;
   /** Failed attempts since the last successful connection. */
   private failures = 0;
@@ -107,16 +106,16 @@ export class Link {
   /** The bytes that wait for the connection, or in its send buffer. */
   get unsentBytes(): number {
     if (this.isSpeaking) return unsentBytesOf(this.socket!.io.engine);
-    const blobs = this.queue.flatMap(({ parcel }) => [parcel.bytes, ...parcel.contents]);
+    const blobs = this.queue.flatMap(({ frame }) => [frame.bytes, ...frame.contents]);
     return blobs.reduce((sum, blob) => sum + (blob?.length ?? 0), 0);
   }
 
   /** Returns null if the message was sent or queued, or else the reason. */
-  send(parcel: Parcel): string | null {
+  send(frame: OutgoingFrame): string | null {
     this.isAwaited = true;
     this.usedMs = performance.now();
-    if (this.isSpeaking) return this.emit(parcel);
-    this.queue.push({ parcel, sinceMs: performance.now() });
+    if (this.isSpeaking) return this.emit(frame);
+    this.queue.push({ frame, sinceMs: performance.now() });
     while (this.queue.length > MAX_QUEUED || (this.queue.length > 1 && this.unsentBytes > MAX_FRAME_BYTES)) {
       this.queue.shift();
       this.events.onLost('peer out of reach');
@@ -205,16 +204,14 @@ export class Link {
 
   /** The agent has already compared the peer's key. */
   private greet(greeting: PeerGreeting, agent: PeerAgent): void {
-    if (!this.events.onGreeted(greeting)) return this.openNext();
+    this.events.onGreeted(greeting);
+    if (greeting.fault !== null) return this.openNext();
     clearTimeout(this.timer);
     this.failures = 0;
     this.isSpeaking = true;
-    this.greeting = greeting;
     const connection = agent.latestSocket!;
     const probe = (): Promise<boolean> => agent.probe(withHttps(urlOf(this.address)));
-    // An outdated conformance tester acknowledges no bytes.
-    if (!isOutdated(greeting.release))
-      this.watch = new LinkWatch(connection, probe, () => connection.destroy());
+    this.watch = new LinkWatch(connection, probe, () => connection.destroy());
     this.events.onMet(this.address);
     this.flushQueue();
   }
@@ -222,18 +219,19 @@ export class Link {
   private flushQueue(): void {
     const waiting = this.queue;
     this.queue = [];
-    for (const { parcel, sinceMs } of waiting) {
+    for (const { frame, sinceMs } of waiting) {
       const isOld = performance.now() - sinceMs > MAX_QUEUED_MS;
-      const reason = isOld ? 'peer out of reach' : this.emit(parcel);
+      const reason = isOld ? 'peer out of reach' : this.emit(frame);
       if (reason !== null) this.events.onLost(reason);
     }
   }
 
-  private emit(parcel: Parcel): string | null {
+  private emit(frame: OutgoingFrame): string | null {
     const socket = this.socket!;
-    const reason = isStalled(socket.io.engine) ? 'peer too slow' : emitParcel(socket, this.greeting!, parcel);
-    if (reason === null) this.watch?.noteSent();
-    return reason;
+    if (isStalled(socket.io.engine)) return 'peer too slow';
+    socket.emit('bare', ...bareFrame(frame));
+    this.watch?.noteSent();
+    return null;
   }
 }
 
@@ -332,7 +330,7 @@ function dialUrl(
       const found = agent.foundId;
       if (found !== null && found !== (wanted ?? found))
         resolve(fail(`another node answers at ${address}`, found));
-      else resolve(fail(greetingIn(error)?.fault ?? `cannot connect to ${address}`));
+      else resolve(fail(`${address}: ${greetingIn(error)?.fault ?? 'cannot connect'}`));
     });
     socket.once('connect', () => {
       challengePeer(socket, ids, (id, own) => {
@@ -374,7 +372,7 @@ function isRefusal(error: Error): boolean {
   return description?.error?.code === 'ECONNREFUSED';
 }
 
-/** Returns the greeting of a server that refused the connection because of its wire version, or null. */
+/** Returns the greeting of a server that refused the connection because of its protocol number, or null. */
 function greetingIn(error: Error): PeerGreeting | null {
   const { data } = error as { data?: unknown };
   return data === undefined ? null : readGreeting(data);

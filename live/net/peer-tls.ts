@@ -13,6 +13,7 @@ import { urlToHttpOptions } from 'node:url';
 import { bitString, certificatePem, commonName, der, oid, sequence } from '../base/der.ts';
 import { idOfPublicKey, type Identity } from '../base/identity.ts';
 import { sendRequest } from '../base/http-client.ts';
+import { OWN_PROTOCOL_HEADER } from '../base/protocol.ts';
 
 const HANDSHAKE_MS = 5_000;
 /** The ALPN protocol of a connection on which a gateway relays its users' requests. */
@@ -148,7 +149,8 @@ export async function peerRequest(
   url: URL,
   options: Pick<RequestOptions, 'method' | 'headers' | 'signal'> & { readonly body?: string },
 ): Promise<IncomingMessage> {
-  return sendRequest(withHttps(url), { ...options, agent: new PeerAgent(identity, expectedId) });
+  const headers = { ...options.headers, ...OWN_PROTOCOL_HEADER };
+  return sendRequest(withHttps(url), { ...options, headers, agent: new PeerAgent(identity, expectedId) });
 }
 
 /** Returns the URL with the scheme `https`, so that an announced address can never switch TLS off. */

@@ -3,31 +3,21 @@
  * moves contents. Mutual TLS (peer-tls.ts) proves the sender, so a frame holds only the envelope and its
  * contents. Invalid frames are rejected and counted by reason, and never throw.
  */
-import type { IncomingMessage, Server as HttpServer } from 'node:http';
+import type { IncomingMessage } from 'node:http';
 import type { Duplex } from 'node:stream';
 import type { TLSSocket } from 'node:tls';
 import { Server, type Socket } from 'socket.io';
-import { splitKeepAlive } from '../../core/base/keep-alives.ts';
-import { decodeEnvelope, Encoder, MAX_ENVELOPE_BYTES } from '../../core/node/codec.ts';
+import { decodeEnvelope, MAX_ENVELOPE_BYTES } from '../../core/node/codec.ts';
 import { Envelope } from '../../core/kernel/envelope.ts';
 import { NO_ADDRESS } from '../../core/schema/admission-documents.ts';
-import { WORKING } from '../../core/schema/kinds.ts';
 import type { ContentError } from './content-errors.ts';
 import type { ContentTransfer } from './content-transfer.ts';
 import { FrameBlobs } from './frame-blobs.ts';
-import { readBareFrame } from '../base/frames.ts';
+import { readBareFrame, bareFrame, type OutgoingFrame } from '../base/frames.ts';
 import { findSiteError, type Site } from '../../formats/host-check.ts';
 import { PeerTableFull, signHello, type Identity } from '../base/identity.ts';
 import { hrefOf, isStalled, Link, LINK_NONCE, MAX_FRAME_BYTES, unsentBytesOf, urlOf } from './link.ts';
-import { emitParcel, omitUpgraded, type Parcel } from './downgrade.ts';
-import {
-  refuseOutdated,
-  GREETING_TO_OUTDATED,
-  isOutdated,
-  OWN_GREETING,
-  readGreeting,
-  type PeerGreeting,
-} from './greeting.ts';
+import { OWN_GREETING, readGreeting, type PeerGreeting } from './greeting.ts';
 import { Instances } from './instances.ts';
 import { PeerGuard } from './peer-guard.ts';
 import { peerIdOf } from './peer-tls.ts';
@@ -59,7 +49,7 @@ export interface SentCount {
 }
 
 /** A frame whose sender has been verified. */
-export interface AuthenticFrame {
+interface AuthenticFrame {
   readonly from: string;
   readonly bytes: Uint8Array;
   readonly contents: readonly unknown[];
@@ -67,7 +57,6 @@ export interface AuthenticFrame {
 
 interface InboundConnection {
   readonly socket: Socket;
-  readonly greeting: PeerGreeting;
   /** False for a one-off dial. */
   readonly acceptsReplies: boolean;
   tunnel?: Tunnel;
@@ -104,7 +93,16 @@ export class Transport {
     this.blobs = new FrameBlobs(options, this);
     this.carrier = this.blobs.carrier;
     const { tls, http, address } = options;
-    this.server = this.serveSockets(http, PEER_SITE);
+    this.server = new Server(http, {
+      serveClient: false,
+      allowRequest: (request, decide) => {
+        const error = findSiteError(request, PEER_SITE);
+        decide(error, error === null);
+      },
+      transports: ['websocket'],
+      maxHttpBufferSize: MAX_FRAME_BYTES,
+      perMessageDeflate: false,
+    });
     this.identity = options.identity;
     this.instances = new Instances(address);
     this.guard = new PeerGuard(http, tls.standingOf, (reason) => this.count(reason));
@@ -118,24 +116,6 @@ export class Transport {
       () => this.tendLinks(),
       address === NO_ADDRESS ? LINK_MS : WELCOME_MS,
     ).unref();
-  }
-
-  /** Accepts WebSockets for frames on a server, unless they come from another site. */
-  serveSockets(http: HttpServer, site: Site): Server {
-    const server = new Server(http, {
-      serveClient: false,
-      allowRequest: (request, decide) => {
-        const error = findSiteError(request, site);
-        decide(error, error === null);
-      },
-      transports: ['websocket'],
-      maxHttpBufferSize: MAX_FRAME_BYTES,
-      perMessageDeflate: false,
-    });
-    server.on('connection', ({ conn }) =>
-      conn.on('close', (_reason, cause) => isOversize(cause) && this.count('frame too large')),
-    );
-    return server;
   }
 
   standingOf(id: string): PeerClass {
@@ -175,21 +155,11 @@ export class Transport {
   /** Sends an envelope, or drops it and counts why. */
   send(envelope: Envelope, bytes: Uint8Array): void {
     const to = this.options.ids.idOf(envelope.to);
-    // A conformance tester of release 0.3.0 cannot decode a batch of keep-alives.
-    if (envelope.kind === WORKING && envelope.body.others && this.standingOf(to) === 'tester')
-      return splitKeepAlive(envelope).forEach((one) =>
-        this.send(one, new Encoder(this.options.ids).envelope(one)),
-      );
     if (isWelcome(envelope)) this.welcomedMs.set(to, performance.now());
     const reason = this.trySend(envelope, bytes, to);
     this.countOf(to).sent++;
     if (reason instanceof Promise) void reason.then((late) => late !== null && this.countLost(to, late));
     else if (reason !== null) this.countLost(to, reason);
-  }
-
-  /** Delivers a client's frame, or counts the reason why it was refused. The core decides what a client may ask. */
-  receiveFromClient(frame: AuthenticFrame | string): void {
-    this.receive(frame, null, true);
   }
 
   async close(): Promise<void> {
@@ -205,18 +175,11 @@ export class Transport {
   private checkGreeting({ handshake, request }: Socket): Error | undefined {
     const id = peerIdOf(request.socket);
     if (id === null) return new Error('this port accepts only nodes');
-    const sent = readGreeting(handshake.auth['greeting']);
-    const greeting = this.judge(id, sent);
+    const greeting = readGreeting(handshake.auth['greeting']);
     if (this.standingOf(id) !== 'stranger' || this.options.isNode?.(id)) this.greetings.set(id, greeting);
     if (greeting.fault === null) return undefined;
-    this.count('incompatible wire version');
-    const data = sent.fault === null ? GREETING_TO_OUTDATED : OWN_GREETING;
-    return Object.assign(new Error(greeting.fault), { data });
-  }
-
-  /** Returns the greeting of a connection, with a fault if the peer is an outdated node. */
-  private judge(id: string, greeting: PeerGreeting): PeerGreeting {
-    return isOutdated(greeting.release) && this.options.isNode?.(id) ? refuseOutdated(greeting) : greeting;
+    this.count('other protocol');
+    return Object.assign(new Error(greeting.fault), { data: OWN_GREETING });
   }
 
   private async checkInstance(socket: Socket): Promise<Error | undefined> {
@@ -229,15 +192,11 @@ export class Transport {
 
   private accept(socket: Socket): void {
     let hellos = 0;
-    const { nonce, greeting } = socket.handshake.auth;
-    const back = { socket, greeting: readGreeting(greeting), acceptsReplies: Boolean(nonce) };
+    const back = { socket, acceptsReplies: Boolean(socket.handshake.auth['nonce']) };
     const from = peerIdOf(socket.request.socket)!;
     this.instances.accept(from, socket);
-    socket.on('bare', (...frame: unknown[]) => {
-      // An outdated node may have connected as a stranger.
-      if (this.judge(from, back.greeting).fault === null) this.receiveBare(from, frame, back);
-      else socket.disconnect(true);
-    });
+    socket.conn.on('close', (_reason, cause) => isOversize(cause) && this.count('frame too large'));
+    socket.on('bare', (...frame: unknown[]) => this.receiveBare(from, frame, back));
     socket.on('receiving', (tokens: unknown) => this.blobs.onReceiving(tokens));
     if (back.acceptsReplies)
       acknowledgeBytes(socket.request.socket, () => isStalled(socket.conn) || socket.emit('heard'));
@@ -266,21 +225,17 @@ export class Transport {
 
   private trySend(envelope: Envelope, bytes: Uint8Array, to: string): string | null | Promise<string | null> {
     if (bytes.length > MAX_ENVELOPE_BYTES) return 'too large';
-    const head = {
-      kind: envelope.kind,
-      bytes,
-      bytesWithoutUpgraded: omitUpgraded(envelope, this.options.ids),
-    };
-    return this.blobs.send(envelope, to, (contents) => this.emit(to, { ...head, contents }));
+    return this.blobs.send(envelope, to, (contents) => this.emit(to, { bytes, contents }));
   }
 
-  private emit(to: string, parcel: Parcel): string | null {
+  private emit(to: string, frame: OutgoingFrame): string | null {
     if (this.isClosed) return 'not running';
     const addresses = this.addressesOf(to);
     const back = this.inboundFrom(to);
-    if (back === null) return addresses.length === 0 ? 'no address' : this.linkTo(to, addresses).send(parcel);
+    if (back === null) return addresses.length === 0 ? 'no address' : this.linkTo(to, addresses).send(frame);
     if (isStalled(back.socket.conn)) return 'peer too slow';
-    return emitParcel(back.socket, back.greeting, parcel);
+    back.socket.emit('bare', ...bareFrame(frame));
+    return null;
   }
 
   /** Returns the peer's inbound connection, unless the peer has an advertised address or a working outbound link. */
@@ -312,11 +267,7 @@ export class Transport {
     if (link === undefined) {
       link = new Link(id, this.identity, this.instances.own, () => this.addressesOf(id), {
         onConflict: (conflict) => this.instances.note(this.identity.id, conflict),
-        onGreeted: (sent) => {
-          const greeting = this.judge(id, sent);
-          this.greetings.set(id, greeting);
-          return greeting.fault === null;
-        },
+        onGreeted: (greeting) => void this.greetings.set(id, greeting),
         onStream: (stream) =>
           this.standingOf(id) === (this.options.address === NO_ADDRESS ? 'member' : 'bridge') &&
           this.options.http.emit('connection', stream),
@@ -358,14 +309,10 @@ export class Transport {
     )
       return this.count('stranger too fast');
     const read = readBareFrame(frame);
-    this.receive(read === null ? 'malformed frame' : { from, ...read }, back);
-  }
-
-  private receive(frame: AuthenticFrame | string, back: InboundConnection | null, isClient = false): void {
-    if (typeof frame === 'string') return this.count(frame);
+    if (read === null) return this.count('malformed frame');
     let reason: string | null | undefined;
     try {
-      reason = this.tryReceive(frame, back, isClient);
+      reason = this.tryReceive({ from, ...read }, back);
     } catch (error) {
       if (!(error instanceof PeerTableFull)) throw error;
       reason = 'too many peers';
@@ -379,11 +326,7 @@ export class Transport {
   }
 
   /** Returns null if the envelope was delivered, the reason if it was rejected, or undefined while blobs download. */
-  private tryReceive(
-    frame: AuthenticFrame,
-    back: InboundConnection | null,
-    isClient: boolean,
-  ): string | null | undefined {
+  private tryReceive(frame: AuthenticFrame, back: InboundConnection | null): string | null | undefined {
     const { from, bytes, contents } = frame;
     const { ids, identity } = this.options;
     const [address] = this.addressesOf(from);
@@ -395,7 +338,7 @@ export class Transport {
     if (envelope.to < 0 || ids.idOf(envelope.to) !== identity.id) return 'wrong receiver';
     if (envelope.origin < 0) return 'wrong origin';
     if (KINDS[envelope.kind]!.type === 'DEVICE') return 'device envelope';
-    if (!isClient && !maySend(standing, envelope.kind, this.isWelcomed(from))) return 'not a member';
+    if (!maySend(standing, envelope.kind, this.isWelcomed(from))) return 'not a member';
     if (back?.acceptsReplies === true && this.announcedBy(from) === null) this.rememberInbound(from, back);
     const error = this.blobs.receive(envelope, contents, from, address);
     if (!(error instanceof Promise)) return this.finish(envelope, bytes, error);

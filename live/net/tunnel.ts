@@ -88,7 +88,7 @@ export class Tunnel {
     });
   }
 
-  /** Frees a closed stream's part of the window, because releases up to 0.4.0 do not acknowledge its data. */
+  /** Frees a closed stream's part of the window, without waiting for the acknowledgement of its data. */
   private writeOff(n: unknown): void {
     for (const piece of this.unacknowledged)
       if (piece.n === n && this.unacknowledged.delete(piece)) this.window.writeOff(piece.bytes);

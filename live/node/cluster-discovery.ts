@@ -18,7 +18,6 @@ import { genesisHash } from '../../core/trust/genesis.ts';
 import type { Certificate, Seed } from '../../core/schema/admission-documents.ts';
 import type { NodeConsole } from '../../core/node/console.ts';
 import { codeOf, explain, type Reason, type CodedReason } from '../../core/wording/reason.ts';
-import { upgradeReason } from '../../core/wording/released.ts';
 
 /** A discovered cluster. Discovery does not imply trust. */
 export interface Cluster {
@@ -58,7 +57,7 @@ export class OrderRefused extends Error {
   readonly reason: CodedReason | null;
 
   constructor(code: string, detail: Reason, canBeTriedAgain: boolean) {
-    const reason = upgradeReason(detail);
+    const reason = detail;
     super(`${code}: ${explain(reason)}`);
     this.reason = typeof reason === 'string' ? null : reason;
     this.code = code;

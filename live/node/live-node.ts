@@ -46,7 +46,6 @@ import { Transport } from '../net/transport.ts';
 import { readUpstreams, type UpstreamConfig } from '../upstream/config.ts';
 import { Upstream } from '../upstream/upstream.ts';
 import { VERSION } from '../../core/node/version.ts';
-import type { ClientSockets } from '../net/client-sockets.ts';
 import type { ScrubEvents } from '../devices/folder-scrub.ts';
 import { noteLoss, type Loss } from '../devices/loss.ts';
 import { USAGE_FILE } from '../devices/stored-format.ts';
@@ -122,8 +121,6 @@ export class LiveNode {
   visitors: SignedClients | null = null;
   /** Operators and publishers that send envelopes over HTTP. */
   callers: SignedClients | null = null;
-  /** Clients of earlier releases on an anonymous user port. */
-  sockets: ClientSockets | null = null;
   /** True once the node refuses new work because it is about to stop. */
   isDraining = false;
   /** True while the other members keep refusing this node's key, as they do after its removal. */
@@ -308,7 +305,6 @@ export class LiveNode {
     this.console?.close();
     this.visitors?.close();
     this.callers?.close();
-    this.sockets?.close();
     this.prompts.close();
     for (const upstream of this.upstreams.values()) upstream.close();
     // Let the final responses be sent before closing their connections.
@@ -331,11 +327,7 @@ export class LiveNode {
     this.podBlobs.noteSent(envelope);
     if (envelope.to === this.user?.peer) this.user.receive(envelope);
     else if (envelope.to === this.console?.peer) this.console.receive(envelope);
-    else if (
-      this.callers?.receive(envelope) !== true &&
-      this.visitors?.receive(envelope) !== true &&
-      this.sockets?.send(envelope, bytes) !== true
-    )
+    else if (this.callers?.receive(envelope) !== true && this.visitors?.receive(envelope) !== true)
       this.transport.send(envelope, bytes);
   }
 

@@ -46,8 +46,6 @@ export interface ReplicaCounts extends PodCounts {
   readonly unrepairable: number;
   /** Pods of which this host still needs a replica, or a newer one. */
   readonly behind: number;
-  /** Always 0. It counted the pods that hosts of release 0.3.0 or earlier did not report. */
-  readonly unknown: number;
   /** Replicas that another live holder has not confirmed yet. */
   readonly unconfirmed: number;
   /** Intact replicas that no other live host is known to have with their keys, and those that no other host may have. */
@@ -89,7 +87,6 @@ const NO_PODS: ReplicaCounts = {
   keyless: 0,
   unrepairable: 0,
   behind: 0,
-  unknown: 0,
   unconfirmed: 0,
   sole: 0,
   confined: 0,

@@ -19,10 +19,8 @@ export interface PodHealth extends ReplicaCounts {
   readonly isQuarantined: boolean;
   /** The unreachable hosts, if the others would have no majority without this one. */
   readonly awaited: readonly string[];
-  /** Releases up to 0.5.0 do not report this. */
-  readonly handovers?: PodHandovers;
-  /** Absent if the node runs a release before 0.6.0. */
-  readonly usage?: PodUsage;
+  readonly handovers: PodHandovers;
+  readonly usage: PodUsage;
 }
 
 export function podHealthOf(node: Node, names: ReadonlyMap<string, string>, now: Now): PodHealth | null {
@@ -40,7 +38,7 @@ export function podHealthOf(node: Node, names: ReadonlyMap<string, string>, now:
   return {
     ...counts,
     handovers: describeHandovers(node, names, now)!,
-    usage: podUsageOf(node, pods, names),
+    usage: podUsageOf(node, pods),
     scrubbed: scrubbedShareOf(node, pods),
     isComparing: !pods.areKeysListed || hosts.some((peer) => isAlive(node, peer) && isUnread(peer)),
     isQuarantined: pods.isQuarantined,

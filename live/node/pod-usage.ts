@@ -2,7 +2,7 @@
 import { getHeapStatistics } from 'node:v8';
 import type { Node } from '../../core/node/node-state.ts';
 import type { PodHost } from '../../core/pods/base/state.ts';
-import { hostsAwaitingUpgrade, podLimitsOf, type PodLimit } from '../../core/pods/metadata/pod-limits.ts';
+import { podLimitsOf, type PodLimit } from '../../core/pods/metadata/pod-limits.ts';
 
 /** Estimates from `npm run bench -- capacity`, with an allowance for the state of a file's two other replicas. */
 const POD_HEAP_BYTES = 4_200;
@@ -21,13 +21,11 @@ export interface SpaceUsage extends Omit<LimitUsage, 'counts'> {
 export interface PodUsage {
   readonly space: SpaceUsage;
   readonly limits: LimitUsage[];
-  /** The names of the hosts for whose sake the limit of release 0.5.0 applies. */
-  readonly awaitingUpgrade: string[];
   /** The estimated share of Node's heap limit that the pods take. */
   readonly heapPercent: number;
 }
 
-export function podUsageOf(node: Node, pods: PodHost, names: ReadonlyMap<string, string>): PodUsage {
+export function podUsageOf(node: Node, pods: PodHost): PodUsage {
   const owners = [...pods.recordsByOwner.keys()];
   const living = pods.entries.size - pods.tombstones;
   const heapBytes = living * POD_HEAP_BYTES + pods.tombstones * TOMBSTONE_HEAP_BYTES;
@@ -45,9 +43,6 @@ export function podUsageOf(node: Node, pods: PodHost, names: ReadonlyMap<string,
       used,
       mostOfOneOwner: owners.reduce((largest, owner) => Math.max(largest, usedBy(owner)), 0),
     })),
-    awaitingUpgrade: hostsAwaitingUpgrade(node, pods)
-      .map((peer) => node.pure.idOf(peer))
-      .map((id) => names.get(id) ?? id.slice(0, 12)),
     heapPercent: Math.round((100 * heapBytes) / getHeapStatistics().heap_size_limit),
   };
 }

@@ -9,7 +9,6 @@ import { TRUST_LEVELS } from '../../core/trust/attestation.ts';
 import { RENEW_COMMAND } from '../cluster/deadlines.ts';
 import type { LiveNode } from '../node/live-node.ts';
 import { grantedLevelOf, rosterOf, type RosterEntry } from '../node/roster.ts';
-import { adviseUpgrade } from '../net/greeting.ts';
 import { findMissingPaths } from './missing-paths.ts';
 import { parseReply, PeerCalls } from './peer-calls.ts';
 import { idsOf, listNames, shellWord } from './problem.ts';
@@ -138,9 +137,12 @@ export function advisePromotion({ name, report, grantedLevel }: MemberView, need
 export function explainRefusedBridges(view: ClusterView, name: string): [cause: string, remedy: string][] {
   const refused = new Map<string, [string, string]>();
   for (const { id, cluster, incompatible } of view.members.flatMap(({ report }) => report?.sessions ?? [])) {
-    if (cluster !== name || incompatible === undefined) continue;
-    const cause = `bridge ${fingerprintOf(id)} of ${name}: ${incompatible.fault}`;
-    refused.set(id, [cause, `Ask the operators of ${name} to act. ${adviseUpgrade(incompatible.release)}`]);
+    if (cluster !== name || incompatible === null) continue;
+    const cause = `bridge ${fingerprintOf(id)} of ${name}: ${incompatible}`;
+    refused.set(id, [
+      cause,
+      `The peering resumes once both clusters have upgraded. Tell the operators of ${name}.`,
+    ]);
   }
   return [...refused.values()];
 }

@@ -6,6 +6,7 @@ import { readReply, sendRequest } from '../base/http-client.ts';
 import { PeerAgent, withHttps, type Contact } from '../net/peer-tls.ts';
 import type { LiveNode } from '../node/live-node.ts';
 import { median } from '../../core/kernel/quantile.ts';
+import { OWN_PROTOCOL_HEADER, PROTOCOL_HEADER, findNodeMismatch } from '../base/protocol.ts';
 
 const TIMEOUT_MS = 5_000;
 const MAX_BYTES = 8 << 20;
@@ -31,15 +32,20 @@ export class PeerCalls {
     this.agent = Object.assign(new PeerAgent(live.identity, id, false, openStream), { keepAlive: true });
   }
 
-  /** Resolves to null if the node has no address, does not respond in time, or sends too much. */
+  /** Resolves to null if the node has no address or another protocol, does not respond in time, or sends too much. */
   async get(path: string, headers: Readonly<Record<string, string>> = {}): Promise<PeerReply | null> {
     const base = this.address === NO_ADDRESS ? null : hrefOf(this.address);
     if (base === null) return null;
     const url = new URL(path, withHttps(new URL(base)));
-    const options = { agent: this.agent, headers, signal: AbortSignal.timeout(this.timeoutMs) };
+    const options = {
+      agent: this.agent,
+      headers: { ...headers, ...OWN_PROTOCOL_HEADER },
+      signal: AbortSignal.timeout(this.timeoutMs),
+    };
     try {
       const response = await sendRequest(url, options);
       const text = (await readReply(response, MAX_BYTES)).toString('utf8');
+      if (findNodeMismatch(response.headers[PROTOCOL_HEADER]) !== null) return null;
       return { status: response.statusCode!, dateMs: Date.parse(response.headers.date ?? ''), text };
     } catch {
       return null;

@@ -1,12 +1,12 @@
 /** Warns before a cluster, or one of its members, reaches a limit on the number of pods or on their space. */
 import { podShareOf } from '../../core/pods/base/fair-share.ts';
 import { PARAMETERS } from '../../core/schema/parameters.ts';
-import type { LimitUsage, PodUsage, SpaceUsage } from '../node/pod-usage.ts';
+import type { LimitUsage, SpaceUsage } from '../node/pod-usage.ts';
 import type { ClusterView } from './cluster-view.ts';
-import { error, listNames, warning, type Problem } from './problem.ts';
+import { error, warning, type Problem } from './problem.ts';
 
 const WARNING_SHARE = 0.8;
-const NOUNS = { living: 'files', deleted: 'deleted files', both: 'files, including deleted ones' } as const;
+const NOUNS = { living: 'files', deleted: 'deleted files' } as const;
 
 export function describeLimit({ counts, used, most }: LimitUsage): string {
   return `${used.toLocaleString('en-US')} of at most ${most.toLocaleString('en-US')} ${NOUNS[counts]}`;
@@ -21,15 +21,12 @@ function sizeText(bytes: number): string {
 }
 
 export function* checkPodLimits({ members }: ClusterView): Generator<Problem> {
-  const hosts = members.flatMap(({ name, report }) =>
-    report?.pods?.usage ? { name, ...report.pods.usage } : [],
-  );
-  const limits = hosts.flatMap((host) => host.limits.map((limit) => ({ host, limit })));
-  limits.sort((left, right) => right.limit.used - left.limit.used);
+  const hosts = members.flatMap(({ name, report }) => (report?.pods ? { name, ...report.pods.usage } : []));
+  const limits = hosts.flatMap((host) => host.limits).sort((left, right) => right.used - left.used);
   // Every host counts the same pods, so each limit is reported once.
   for (const counts of Object.keys(NOUNS)) {
-    const fullest = limits.find(({ limit }) => limit.counts === counts);
-    if (fullest !== undefined) yield* checkLimit(fullest.limit, adviseRaise(fullest.limit, fullest.host));
+    const fullest = limits.find((limit) => limit.counts === counts);
+    if (fullest !== undefined) yield* checkLimit(fullest, adviseRaise(fullest));
   }
   for (const { name, space } of hosts) yield* checkSpace(name, space);
   for (const { name, heapPercent } of hosts)
@@ -83,10 +80,8 @@ function sufficientLimit(limit: LimitUsage): number {
   return [...checkLimit(raised, '')].length === 0 ? raised.most : sufficientLimit(raised);
 }
 
-function adviseRaise(limit: LimitUsage, { awaitingUpgrade }: PodUsage): string {
+function adviseRaise(limit: LimitUsage): string {
   const { counts } = limit;
-  if (counts === 'both')
-    return `This is the limit of release 0.5.0. To end it, run 0.6.0 or later on ${listNames(awaitingUpgrade.map((name) => ({ name })))}.`;
   const name = counts === 'living' ? 'maxPods' : 'maxTombstones';
   const value = Math.min(PARAMETERS[name].most, sufficientLimit(limit));
   return `Check that every pod host has the memory (see docs/reference/storage.md), then raise the limit by vote: watershed propose Room --set ${name}=${value}`;

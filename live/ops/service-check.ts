@@ -17,7 +17,7 @@ import { because, explain } from '../../core/wording/reason.ts';
 import { sendError } from '../http/base/http-replies.ts';
 import type { RequestOutcome } from '../http/inference/gateway-user.ts';
 import type { LiveNode } from '../node/live-node.ts';
-import { listOutdatedMembers } from '../node/outdated-members.ts';
+import { listRefusedMembers } from '../node/refused-members.ts';
 import { CapacityLog, type CapacityReport } from './capacity-log.ts';
 import { checkCouncil, checkPeerings, checkPodHosts } from './cluster-checks.ts';
 import { SERVICE_PATH, viewCluster, type ClusterView } from './cluster-view.ts';
@@ -112,7 +112,7 @@ export class ServiceCheck {
       routes,
       problems,
       capacity,
-      olderHosts: listOutdatedMembers(live, HOST_TYPES).sort(),
+      olderHosts: listRefusedMembers(live, HOST_TYPES).sort(),
       removal: findRemovalSteps(view, log, folder),
     };
   }

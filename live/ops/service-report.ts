@@ -2,7 +2,6 @@
 import { z } from 'zod';
 import { logHealthOf } from '../../core/governance/log-health.ts';
 import { loadOf } from '../../core/inference/load.ts';
-import type { Peer } from '../../core/kernel/peers.ts';
 import type { Now } from '../../core/kernel/time.ts';
 import { isSessionLive } from '../../core/peering/sessions.ts';
 import { isAlive } from '../../core/pods/base/placement.ts';
@@ -26,7 +25,7 @@ export const MEMBER_TRUST = COMMUNITY;
 const names = z.array(textSchema).max(256);
 const level = z.int().min(0).max(4);
 const limitSchema = z.object({
-  counts: z.enum(['living', 'deleted', 'both']),
+  counts: z.enum(['living', 'deleted']),
   most: amountSchema,
   used: amountSchema,
   mostOfOneOwner: amountSchema,
@@ -55,7 +54,7 @@ export const serviceReportSchema = z.object({
       isLive: z.boolean(),
       isTrusted: z.boolean(),
       /** Set if the other bridge's release cannot work with this one's. */
-      incompatible: z.object({ release: textSchema.nullable(), fault: textSchema }).optional(),
+      incompatible: textSchema.nullable(),
       models: names,
     }),
   ),
@@ -67,23 +66,18 @@ export const serviceReportSchema = z.object({
       hasMajority: z.boolean(),
       isQuarantined: z.boolean(),
       isDiskFull: z.boolean(),
-      /** Absent before release 0.6.0. */
-      usage: z
-        .object({
-          space: spaceSchema,
-          limits: z.array(limitSchema).max(3),
-          awaitingUpgrade: names,
-          heapPercent: amountSchema,
-        })
-        .optional(),
+      usage: z.object({
+        space: spaceSchema,
+        limits: z.array(limitSchema).max(2),
+        heapPercent: amountSchema,
+      }),
     })
     .nullable(),
-  /** Tells a node that has lost records when it has caught up. Absent before release 0.5.0. */
-  records: z.object({ ledgerSum: z.number(), decisions: amountSchema, isRecovering: z.boolean() }).optional(),
-  /** Absent before release 0.5.0. */
-  unreached: unreachedSchema.optional(),
-  /** True if the node is a validator that may have forgotten its votes. Absent before release 0.6.0. */
-  isValidatorRecovering: z.boolean().optional(),
+  /** Tells a node that has lost records when it has caught up. */
+  records: z.object({ ledgerSum: z.number(), decisions: amountSchema, isRecovering: z.boolean() }),
+  unreached: unreachedSchema,
+  /** True if the node is a validator that may have forgotten its votes. */
+  isValidatorRecovering: z.boolean(),
 });
 export type ServiceReport = z.output<typeof serviceReportSchema>;
 
@@ -122,7 +116,7 @@ export function reportService(live: LiveNode, settings: ServiceSettings): Servic
       region: session.region,
       isLive: isSessionLive(node, session, now),
       isTrusted: mayForward(node, session, { minTrust: MEMBER_TRUST }),
-      incompatible: findIncompatibility(live, session.peer),
+      incompatible: live.transport.greetings.get(live.ids.idOf(session.peer))?.fault ?? null,
       models: [...session.models],
     })),
     pods: node.pods && reportPods(live, node.pods, now),
@@ -142,14 +136,6 @@ export function summariseRecords(live: LiveNode): NonNullable<ServiceReport['rec
   };
 }
 
-function findIncompatibility(
-  { ids, transport }: LiveNode,
-  peer: Peer,
-): { release: string | null; fault: string } | undefined {
-  const greeting = transport.greetings.get(ids.idOf(peer));
-  return greeting?.fault ? { release: greeting.release, fault: greeting.fault } : undefined;
-}
-
 function reportPods(live: LiveNode, pods: PodHost, now: Now): ServiceReport['pods'] {
   const { node } = live.driver;
   const admitted = listAdmittedHosts(live);
@@ -161,6 +147,6 @@ function reportPods(live: LiveNode, pods: PodHost, now: Now): ServiceReport['pod
     hasMajority: isStarting || isMajority(node, pods, alive),
     isQuarantined: pods.isQuarantined,
     isDiskFull: live.room.isFull,
-    usage: podUsageOf(node, pods, live.names),
+    usage: podUsageOf(node, pods),
   };
 }

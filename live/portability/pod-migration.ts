@@ -9,7 +9,7 @@ import { collect, sourceOf, type ByteSource } from '../base/byte-source.ts';
 import { hashBytes, signHash } from '../base/identity.ts';
 import { cleanDetails } from '../client/pod-details.ts';
 import { GatewayRefused, versionsWithPrefix, type PodContents, type PodOwner } from '../client/pod-owner.ts';
-import type { OpenPod, OpenVersion, ReplicaState, TransferOptions } from '../client/pod-responses.ts';
+import type { OpenPod, OpenVersion, TransferOptions } from '../client/pod-responses.ts';
 import type { PodArchive } from './archive.ts';
 import { hashPieces, measureLarge } from './large-archive.ts';
 import { MAX_ARCHIVE_BYTES, MAX_RESOURCE_BYTES } from './limits.ts';
@@ -55,7 +55,7 @@ export async function exportPod(
     } as PodArchive;
   }
   const found = await owner.open(number, { which: options.version ? 'all' : 'last' });
-  if (mayLackWrites(found, places)) (options.onStale ?? refuseStale)();
+  if (found.mayBeStale) (options.onStale ?? refuseStale)();
   const { book: consentLog, receipts } = await owner.say(number, {});
   const given = { ...EMPTY_CONSENT_LOG, patterns: [...(options.patterns ?? [])] };
   const consent = mergeLogs(owner.ids, owner.peer, consentLog, given);
@@ -70,17 +70,6 @@ export async function exportPod(
     receipts: uses,
   } as PodArchive['documents'];
   return { ...common, contents, documents, ...(Object.keys(file).length > 0 && { file }) };
-}
-
-/**
- * Returns true unless a read has every acknowledged write. Nodes of release 0.3.0 or earlier cannot establish that, so
- * with them it is enough that every host responded before the read, and that all replicas were equal and intact.
- */
-function mayLackWrites({ mayBeStale, isGatewayOld }: OpenPod, before: readonly ReplicaState[]): boolean {
-  if (!mayBeStale || before.some((one) => one.isSilent || one.isDamaged)) return mayBeStale;
-  const isOld = isGatewayOld === true || before.some(({ maxPodBytes }) => maxPodBytes === undefined);
-  const replicas = new Set(before.map(({ hashes }) => hashes.join()).filter(Boolean));
-  return !isOld || replicas.size !== 1;
 }
 
 function refuseStale(): never {
@@ -158,7 +147,7 @@ export async function importPod(
     );
   const known = Math.max(0, ...places.map(({ policyVersion }) => policyVersion));
   const there = places.some(({ sizes }) => sizes.length > 0) ? await owner.open(number) : null;
-  if (there !== null && mayLackWrites(there, places)) refuseStale();
+  if (there?.mayBeStale) refuseStale();
   const data =
     contents.kind === 'large'
       ? contents.source

@@ -2,7 +2,6 @@
 import { piecesOf, sourceOf } from '../base/byte-source.ts';
 import type { AccountClient } from '../client/account-client.ts';
 import type { BatchOptions } from '../client/file-batch.ts';
-import { GatewayRefused } from '../client/gateway-calls.ts';
 import { findDownloadGaps, listLibrary, temporaryGap, type Gap } from '../client/pod-library.ts';
 import { PodLog } from '../client/pod-log.ts';
 import type { PodOwner } from '../client/pod-owner.ts';
@@ -121,13 +120,8 @@ export class Takeout {
   }
 
   private async saveLedger(): Promise<unknown[]> {
-    try {
-      const answer = await this.saveAnswer('ledger.json', this.source.client.read('/v1/account/entries'));
-      return answer['entries'] as unknown[];
-    } catch (error) {
-      if (!(error instanceof GatewayRefused) || error.code !== 'NOT_FOUND') throw error;
-      throw new Error('this gateway cannot list them; ask its operator to upgrade it', { cause: error });
-    }
+    const answer = await this.saveAnswer('ledger.json', this.source.client.read('/v1/account/entries'));
+    return answer['entries'] as unknown[];
   }
 
   private async saveUsage(): Promise<void> {

@@ -31,7 +31,7 @@ const messageSchema = z.discriminatedUnion('type', [
     type: z.literal('report'),
     state: z.enum(['up', 'starting', 'down', 'paused']),
     load: amount,
-    queued: amount.exactOptional(),
+    queued: amount,
     open: amount,
     isDiskFull: z.boolean(),
     view: z.object({
@@ -84,9 +84,7 @@ const messageSchema = z.discriminatedUnion('type', [
       detail: text,
       reason: z.unknown().exactOptional(),
     }),
-    /** Release 0.2.0 accepts only null here, so the priority is in `billedAs`. */
-    priority: z.null(),
-    billedAs: z.int().nullable().exactOptional(),
+    priority: z.int().nullable(),
     computedUs: amount.nullable(),
   }),
 ]);
@@ -97,7 +95,7 @@ export const pageSchema = z.object({
   next: text,
   wallUs: amount,
   description: descriptionSchema,
-  /** Absent if it is unchanged since the cursor. Nodes of earlier releases never send it. */
+  /** Absent if it is unchanged since the cursor.  */
   standing: standingSchema.exactOptional(),
   messages: z.array(messageSchema).max(2 * MAX_MESSAGES),
 });
@@ -166,7 +164,7 @@ export class ActivityFeed {
         ? { detail: '' }
         : { detail: trace.detail.slice(0, 512), ...(reason !== undefined && { reason }) };
     const shown = { ...rest, request: hideUser(trace.request), ...why };
-    this.add({ type: 'ended', story: shown, priority: null, billedAs: priority, computedUs });
+    this.add({ type: 'ended', story: shown, priority, computedUs });
     this.hiddenIds.set(requestIdOf(this.live, ending), shown.request.slice(shown.request.indexOf('/') + 1));
     if (this.hiddenIds.size > MAX_MESSAGES) this.hiddenIds.delete(this.hiddenIds.keys().next().value!);
   }

@@ -180,7 +180,7 @@ export class ClusterRecorder {
     if (standing !== undefined) recorder.onMessage(place, { type: 'standing', standing });
     for (const message of messages.map((one) => this.localize(one, name, shiftUs))) {
       recorder.onMessage(place, message);
-      if (message.type === 'ended') money.lifelines.take(cluster, message, message.billedAs ?? null);
+      if (message.type === 'ended') money.lifelines.take(cluster, message, message.priority);
     }
   }
 

@@ -14,7 +14,6 @@ import { LiveDecisions } from './live-decisions.ts';
 import { LiveStandings } from './live-standings.ts';
 import type { EndedTrace, NodeReport, ReportMessage, TraceStep } from './report-messages.ts';
 import { isCodedReason } from '../../core/wording/reason.ts';
-import { upgradeTrace } from '../../viz/data/released-runs.ts';
 
 export const FRAME_PERIOD_MS = 1_000;
 const TRACE_DELAY_MS = 500;
@@ -124,7 +123,7 @@ export class LiveRecorder {
     this.decisions.takeHeight(node, decisions);
     this.takeState(node, state);
     this.loads[node] = load;
-    this.queued[node] = report.queued ?? 0;
+    this.queued[node] = report.queued;
     this.opens[node] = open;
     const { nodes, clusters } = this.source.header;
     const from = clusters.findIndex(({ name }) => name === nodes[node]!.cluster);
@@ -166,7 +165,7 @@ export class LiveRecorder {
         .toSorted((left, right) => left.wallUs - right.wallUs)
         .map(({ wallUs, ...step }) => ({ timeUs: this.timeOf(wallUs), ...step })),
     };
-    this.source.pushTrace(upgradeTrace(finished));
+    this.source.pushTrace(finished);
   }
 
   private takeFrame(): void {

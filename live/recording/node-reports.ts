@@ -12,7 +12,6 @@ import { viewOf } from '../node/node-view.ts';
 import type { NodeReport, RequestEnded, RequestNoted, TraceStep } from './report-messages.ts';
 import { standingOf, type StandingReport } from './standing-report.ts';
 import { explain, reasonField } from '../../core/wording/reason.ts';
-import { upgradeReason } from '../../core/wording/released.ts';
 
 export class NodeReports {
   private readonly live: LiveNode;
@@ -52,7 +51,7 @@ export class NodeReports {
   ended(ending: RequestOutcome): RequestEnded {
     const { live } = this;
     const { person, boot, n, question, askedWallUs, endedWallUs, answer, refused, priority } = ending;
-    const reason = upgradeReason(refused?.detail ?? '');
+    const reason = refused?.detail ?? '';
     const trace = {
       request: `${live.ids.idOf(person)}/${boot}/${n}`,
       askedWallUs,

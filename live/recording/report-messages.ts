@@ -19,8 +19,8 @@ export interface NodeReport {
   readonly type: 'report';
   readonly state: NodeState;
   readonly load: number;
-  /** The part of `load` that waits for a slot. Nodes of earlier releases do not report it. */
-  readonly queued?: number;
+  /** The part of `load` that waits for a slot. */
+  readonly queued: number;
   readonly open: number;
   readonly isDiskFull: boolean;
   readonly view: NodeView;

@@ -28,8 +28,7 @@ const measurementsSchema = z.object({
   description: descriptionSchema,
   roundTrips: z.array(z.tuple([idSchema, amountSchema])),
   demands: z.array(demandSchema),
-  /** Absent before release 0.5.0. */
-  unreached: unreachedSchema.optional(),
+  unreached: unreachedSchema,
 });
 type Measurements = z.output<typeof measurementsSchema>;
 
@@ -40,9 +39,9 @@ export interface Survey extends Topology {
   readonly modelBytes: readonly (readonly [string, number])[];
   /** The parameters that differ from their defaults. */
   readonly parameters: Partial<Record<ParameterName, number>>;
-  /** The ids of members that cannot reach each other. This field and the next are absent before release 0.5.0. */
-  readonly missingPaths?: readonly (readonly [string, string])[];
-  readonly hasBoards?: boolean;
+  /** The ids of members that cannot reach each other. */
+  readonly missingPaths: readonly (readonly [string, string])[];
+  readonly hasBoards: boolean;
 }
 
 /** Returns this node's part of a survey. */

@@ -26,7 +26,7 @@ import { PeerAccount } from './peer-account.ts';
 import { VotingBody, type DecidedProposal } from './voting-body.ts';
 import { withFreshExtensions } from '../extensions/registry.ts';
 import { hasElection } from '../scenario/governance/election-input.ts';
-import { upgradeScenario } from '../scenario/upgrade.ts';
+import { upgradeScenario } from '../../migrations/results/scenarios.ts';
 import { listEstimateWarnings } from '../scenario/models/profile-warnings.ts';
 
 /** The result of an aggregate run. Apart from the records, a run folder stores it as summary.json. */
@@ -45,7 +45,7 @@ export interface AggregateResult extends RunRecords {
   readonly events: readonly ClusterEvent[];
   /** The prices found for tariffs with `equalRevenue`. Absent if there are none. */
   readonly equalRevenue?: readonly EqualRevenueRecord[];
-  /** The sources of the incomes, for each cluster that has people. Absent in runs of 0.5.0 and earlier. */
+  /** The sources of the incomes, for each cluster that has people. Absent if the run did not record them. */
   readonly incomes?: readonly IncomeRecord[];
   /** The tariffs of each cluster that has more than one, compared with today's. Absent if no cluster has. */
   readonly tariffChoices?: readonly TariffChoice[];

@@ -16,7 +16,6 @@ import { witnessesOfConsent } from '../people/consent/consent-intentions.ts';
 import { RecoveryWatch } from './recovery-watch.ts';
 import { selectInvariants, dispatchOf, type Dispatch, type ActiveInvariants } from './dispatch.ts';
 import { GoalWatch } from './goals.ts';
-import { formerNameOf, resolveAlias, withAliases } from '../invariants/aliases.ts';
 import { createInvariants } from '../invariants/all.ts';
 import { AssertedInvariant } from '../invariants/asserted.ts';
 import type { Violation, Invariant, Tier } from '../invariants/support/invariant.ts';
@@ -69,17 +68,13 @@ export interface InvariantCount {
   readonly checked: number;
   /** Number of checks that failed. */
   readonly violated: number;
-  /** Set if this entry only repeats the counts of the named invariant. Skip it in totals. */
-  readonly aliasOf?: string;
 }
 
 /** A violation, with the name of its invariant. */
 export interface NamedViolation extends Violation {
   /** Name of the violated invariant. */
   readonly invariant: string;
-  /** The name that the invariant had up to release 0.5.0, if it was renamed. */
-  readonly formerName?: string;
-  /** The tier of the invariant. Absent in runs recorded by earlier releases. */
+  /** The tier of the invariant. Absent if the run did not record it. */
   readonly tier?: Tier;
 }
 
@@ -129,11 +124,6 @@ export class Checker implements Watcher {
     this.goals = new GoalWatch(scenario.expectations.eventually ?? []);
     this.checks = selectInvariants(invariants, scenario, isChecking);
     this.dispatch = dispatchOf(invariants);
-  }
-
-  /** @deprecated Use `accuracy`. */
-  get attendance(): DetectorAccuracy {
-    return this.accuracy;
   }
 
   onHandled(world: World, envelope: Envelope, _event: number, cause: number): void {
@@ -211,12 +201,10 @@ export class Checker implements Watcher {
     return this.invariants.some(({ violated }) => violated > 0);
   }
 
-  /** Returns the check and violation counts, keyed by invariant name. An alias repeats the counts of its invariant. */
+  /** Returns the check and violation counts, keyed by invariant name.  */
   counts(): Record<string, InvariantCount> {
-    return withAliases<InvariantCount>(
-      Object.fromEntries(
-        this.invariants.map(({ name, tier, checked, violated }) => [name, { tier, checked, violated }]),
-      ),
+    return Object.fromEntries(
+      this.invariants.map(({ name, tier, checked, violated }) => [name, { tier, checked, violated }]),
     );
   }
 
@@ -286,10 +274,7 @@ export class Checker implements Watcher {
   /** Returns the first 20 violations in time order. A verdict's reasons start with these. */
   breaches(): NamedViolation[] {
     const violations = this.invariants.flatMap(({ name, tier, breaches }) =>
-      breaches.map((violation): NamedViolation => {
-        const formerName = formerNameOf(name);
-        return { invariant: name, ...(formerName && { formerName }), tier, ...violation };
-      }),
+      breaches.map((violation): NamedViolation => ({ invariant: name, tier, ...violation })),
     );
     return violations.sort((left, right) => left.event - right.event).slice(0, MAX_REASONS);
   }
@@ -330,9 +315,8 @@ export class Checker implements Watcher {
           : `${witness} never occurred, but the scenario requires it`,
       );
     for (const { name, checked } of always === undefined ? [] : this.invariants) {
-      const written = always!.find((one) => resolveAlias(one) === name);
-      if (written !== undefined && checked === 0)
-        reasons.push(`the invariant ${name}${written === name ? '' : ` (${written})`} was never checked`);
+      if (always!.some((one) => one === name) && checked === 0)
+        reasons.push(`the invariant ${name} was never checked`);
     }
     for (const { fault, label, fired, affected, mustFire } of world.faults.counts) {
       const waits = fault.after !== undefined;

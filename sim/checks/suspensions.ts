@@ -1,4 +1,3 @@
-import { resolveAlias } from '../invariants/aliases.ts';
 import type { Invariant } from '../invariants/support/invariant.ts';
 import type { ResolvedScenario } from '../scenario/resolved.ts';
 import { FAST_GUARANTEES } from '../base/fast-mode.ts';
@@ -33,8 +32,7 @@ export function checksOf({ expectations, isFast }: ResolvedScenario): Checks {
 
 /** Returns true if a run skips an invariant. */
 export function isSuspended(scenario: ResolvedScenario, { name, tier }: Invariant): boolean {
-  // Aliases name internal checks, so suspending one never turns off a guarantee.
-  const isNamed = (one: string): boolean => (tier === 'internal' ? resolveAlias(one) : one) === name;
+  const isNamed = (one: string): boolean => one === name;
   if (scenario.expectations.suspends?.some(isNamed) === true) return true;
   if (scenario.isFast === true)
     return !FAST_GUARANTEES.includes(name) && scenario.invariants?.some((one) => one.name === name) !== true;

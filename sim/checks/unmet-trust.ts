@@ -1,7 +1,6 @@
 import { COMMUNITY } from '../invariants/support/constants.ts';
 import { latestVouchesOf, ceilingAppliedBy } from '../invariants/trust/attested-trust.ts';
 import { ownPeerOf, worldPeerOf } from '../invariants/support/node-conditions.ts';
-import { rulingsAt } from '../invariants/trust/applied-trust.ts';
 import { auditsOf } from '../invariants/trust/trust-history.ts';
 import type { Machine } from '../world/machine.ts';
 import type { World } from '../world/world.ts';
@@ -90,7 +89,7 @@ function holds(
 
 /** Checks that members have the latest ruling of each operator and auditor, and that peered bridges know its effect (R8.1-5). */
 export function missingRulings(world: World, machines: readonly Machine[]): string[] {
-  if (machines.every((machine) => rulingsAt(machine) === null)) return [];
+  if (machines.every((machine) => machine.node.features.rulings === null)) return [];
   const members = machines.filter(
     (one) => isLive(one) && isMember(world, one) && one.node.membership !== null,
   );
@@ -104,7 +103,7 @@ export function missingRulings(world: World, machines: readonly Machine[]): stri
     const misjudged = flatMap(node.bridge?.sessions.sessions ?? [], ({ peer }) => {
       const other = world.machines[worldPeerOf(world, machine, peer)];
       if (!members.includes(other) || other.node.config.ruled?.has(other.node.self) !== true) return [];
-      const isReported = rulingsAt(machine)?.reports.get(peer)?.demoted.includes(peer);
+      const isReported = machine.node.features.rulings?.reports.get(peer)?.demoted.includes(peer);
       const isRight = isReported === ceilingAppliedBy(world, other, other.peer) < COMMUNITY;
       return isRight || !arePeered(world, spec.cluster, other.spec.cluster)
         ? []
@@ -118,7 +117,7 @@ export function missingRulings(world: World, machines: readonly Machine[]): stri
 function datesOfRulings(machine: Machine): Map<string, number> {
   const { pure, config } = machine.node;
   return new Map(
-    flatten(rulingsAt(machine)?.rulings.values() ?? [])
+    flatten(machine.node.features.rulings?.rulings.values() ?? [])
       .filter(({ issuer, audit }) =>
         audit ? config.decided?.auditors?.get(issuer) === true : config.genesis.operators.includes(issuer),
       )

@@ -4,7 +4,7 @@ import type { BodyFor, Kind } from '../../core/kernel/payload.ts';
 import { REFUSED } from '../../core/schema/kinds.ts';
 import { ERROR_CODES, NOT_READY } from '../../core/schema/outcomes.ts';
 import type { ReceivedMessage, Endpoint, Wire } from './wire.ts';
-import { explainReceived } from '../../core/wording/released.ts';
+import { explain } from '../../core/wording/reason.ts';
 
 /** Maximum number of stored messages. The oldest are dropped first. */
 const MAX_RECEIVED = 4_096;
@@ -112,7 +112,7 @@ export function describeAnswer(received: ReceivedMessage | null): string {
   if (received === null) return 'no answer';
   if (received.kind !== REFUSED) return 'accepted';
   const { code, detail } = received.body;
-  return `refused with ${ERROR_CODES[code]}${detail === '' ? '' : `: ${explainReceived(detail)}`}`;
+  return `refused with ${ERROR_CODES[code]}${detail === '' ? '' : `: ${explain(detail)}`}`;
 }
 
 /** Returns the error code of a rejection, or −1 for any other result. */

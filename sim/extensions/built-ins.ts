@@ -13,7 +13,7 @@ import { VOTER_BEHAVIOURS } from './built-in-voters.ts';
 import { DEFAULT_DEMAND, SAMPLED } from './demand-model.ts';
 import { BASELINE_ROUTING, CORE_ROUTING } from './routing-policy.ts';
 
-/** Extensions for release 0.3.0 could use these names, so an extension's definition replaces the built-in one. */
+/** An extension's definition with one of these names replaces the built-in one. */
 export const REPLACEABLE: { readonly [K in Kind]?: readonly string[] } = {
   routingPolicies: ['least-work', ...Object.keys(BASELINE_ROUTING)],
 };
@@ -22,8 +22,7 @@ export const REPLACEABLE: { readonly [K in Kind]?: readonly string[] } = {
 export const BUILT_INS: { readonly [K in Kind]: Readonly<Record<string, Definitions[K]>> } = {
   voterBehaviours: VOTER_BEHAVIOURS,
   demandModels: { [DEFAULT_DEMAND]: SAMPLED },
-  // `two-choices` is the name that the default had in release 0.3.0.
-  routingPolicies: { 'least-work': CORE_ROUTING, 'two-choices': CORE_ROUTING, ...BASELINE_ROUTING },
+  routingPolicies: { 'least-work': CORE_ROUTING, ...BASELINE_ROUTING },
   retryPolicies: { never: { retry: () => null } },
   scalingPolicies: { fixed: { scale: ({ target }) => target } },
   metrics: {},

@@ -141,7 +141,7 @@ export class PolicyRouter implements Router {
   }
 }
 
-/** Warns of policies that may take `maxTokens` for the answer's length, which it was in release 0.2.0. */
+/** Warns of policies that may take `maxTokens` for the answer's length. */
 export function listRoutingWarnings({ scenario, machines }: World): string[] {
   if (scenario.workloads.every(({ maxTokens }) => maxTokens !== undefined)) return [];
   const names = machines.flatMap(({ node, cluster }) => {

@@ -1,5 +1,5 @@
 import { didYouMean, nearestSpelling } from '../../core/kernel/did-you-mean.ts';
-import { INVARIANTS_AND_ALIASES } from '../invariants/names.ts';
+import { INVARIANT_NAMES } from '../invariants/names.ts';
 import { BUILT_INS, REPLACEABLE } from './built-ins.ts';
 import { ExtensionError } from './extension-error.ts';
 import { describeValue, isPromise } from './guard.ts';
@@ -12,7 +12,7 @@ const KIND_NAMES = Object.keys(KINDS) as Kind[];
 /** The names of built-in metrics and invariants, which are not in `BUILT_INS`. Other metrics have spaces or capitals. */
 const RESERVED: Partial<Record<Kind, readonly string[]>> = {
   metrics: ['requests', 'answered', 'messages', 'decisions', 'captured', 'blocked', 'served'],
-  invariants: INVARIANTS_AND_ALIASES,
+  invariants: INVARIANT_NAMES,
 };
 
 type Fields = Readonly<Record<string, unknown>>;

@@ -1,4 +1,3 @@
-import { WIRE_VERSION } from '../../core/node/codec.ts';
 import { backUp, restoreBackup, wipeDisk, salvageDisk } from '../devices/disk.ts';
 import type { Machine } from '../world/machine.ts';
 import type { ResolvedNodeFault } from '../scenario/faults/resolved-node-faults.ts';
@@ -8,6 +7,7 @@ import { CLOCK_HANDLER } from './clock-faults.ts';
 import { DEVICE_HANDLERS } from './device-faults.ts';
 import { endInstantFault, type ArmedFault, type FaultHandler, type FaultHandlers } from './fault-handler.ts';
 import { labelOfNodes, attachFault, detachFault, machinesOf } from './target-machines.ts';
+import { PROTOCOL } from '../../core/node/version.ts';
 
 export const NODE_HANDLERS: FaultHandlers<ResolvedNodeFault> = {
   crash: {
@@ -123,7 +123,7 @@ function setSpeed(world: World, machine: Machine): void {
 function versionHandler(): FaultHandler<Extract<ResolvedNodeFault, { kind: 'otherVersion' }>> {
   const speakAgain = (world: World, machines: readonly Machine[]): void => {
     for (const machine of machines) {
-      machine.wireVersion = activeFaults(machine, 'otherVersion').at(-1)?.fault.version ?? WIRE_VERSION;
+      machine.wireVersion = activeFaults(machine, 'otherVersion').at(-1)?.fault.version ?? PROTOCOL;
       if (world.owns(machine) && machine.isUp) restart(world, machine);
     }
   };

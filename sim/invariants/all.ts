@@ -1,5 +1,4 @@
 import type { Lineage } from '../checks/lineage.ts';
-import type { INVARIANT_ALIASES } from './aliases.ts';
 import { KeyLimitsCheck } from './economy/api-keys/limits.ts';
 import { KeyRevocationCheck } from './economy/api-keys/revocation.ts';
 import { RemittancesCheck } from './economy/settlement/remittances.ts';
@@ -7,7 +6,6 @@ import { ASSERTED_NAMES, AssertedInvariant } from './asserted.ts';
 import { MemberAdmissionCheck } from './membership/admission.ts';
 import { AgentStepResultsCheck } from './agents/step-results.ts';
 import { AgentPlanExecutionCheck } from './agents/plan-execution.ts';
-import { AgentStatusReportsCheck } from './agents/status-reports.ts';
 import { AgentConsentCheck } from './agents/consent.ts';
 import { AgentStopCheck } from './agents/stop.ts';
 import { PodConsentRequiredCheck } from './pods/access/consent.ts';
@@ -37,36 +35,25 @@ import { RecordMergeCheck } from './pods/replication/record-merge.ts';
 import { ReadResultsCheck } from './pods/access/read-results.ts';
 import { PodAvailabilityCheck } from './pods/replication/availability.ts';
 import { PodTransferTimeoutCheck } from './pods/replication/transfer-timeouts.ts';
-import { PolicyEnforcementCheck } from './pods/policy/policy-enforcement.ts';
 import { DeletionProtocolCheck } from './pods/policy/deletion-protocol.ts';
-import { AgentAdmissionCheck } from './agents/admission.ts';
 import { CancellationCheck } from './requests/cancellation.ts';
 import { StreamRelayCheck } from './requests/stream-relay.ts';
 import { StreamOrderCheck } from './requests/stream-order.ts';
-import { JobExecutionCheck } from './requests/job-execution.ts';
 import { RejectedWritesCheck } from './pods/replication/rejected-writes.ts';
 import { WriteDurabilityCheck } from './pods/replication/write-durability.ts';
 import { ExportedModelsCheck } from './federation/exported-models.ts';
 import { LastCopyCheck } from './models/last-copy.ts';
 import { ModelIntegrityCheck } from './models/integrity.ts';
-import { CatalogPersistenceCheck } from './models/catalog-persistence.ts';
 import { ForwardingCheck } from './requests/forwarding.ts';
-import { TimeoutsCheck } from './requests/timeouts.ts';
 import { ModelRevocationCheck } from './models/revocation.ts';
 import { ManifestAuthenticityCheck } from './discovery/manifest-authenticity.ts';
 import { IncarnationsCheck } from './membership/incarnations.ts';
-import { ProbingCheck } from './membership/probing.ts';
-import { SuspicionTimeoutCheck } from './membership/suspicion-timeout.ts';
 import { ReconnectionCheck } from './membership/reconnection.ts';
-import { MemberGossipCheck } from './membership/gossip.ts';
 import { TimersCheck } from './runtime/timers.ts';
 import { LookupResultsCheck } from './discovery/lookup-results.ts';
 import { FairSharesCheck } from './requests/fair-shares.ts';
 import { SpareCapacityCheck } from './requests/spare-capacity.ts';
-import { LoadBalancingCheck } from './requests/load-balancing.ts';
-import { RejectionCodesCheck } from './requests/error-codes.ts';
 import { BridgeSessionsCheck } from './federation/bridge-sessions.ts';
-import { BridgeRetriesCheck } from './federation/bridge-retries.ts';
 import { LevelEvidenceCheck } from './trust/level-evidence.ts';
 import { LevelAssignmentCheck } from './trust/level-assignment.ts';
 import { DirectoryMergeCheck } from './discovery/directory-merge.ts';
@@ -98,10 +85,8 @@ import { CanaryEvidenceCheck } from './models/canary-evidence.ts';
 import { CanaryRolloutCheck } from './models/canary-rollout.ts';
 import { ChunkServingCheck } from './models/chunk-serving.ts';
 import { VersionUpgradeCheck } from './models/version-upgrade.ts';
-import { ModelOperatorOrdersCheck } from './models/operator-orders.ts';
 import { DuplicateExecutionCheck } from './requests/duplicate-execution.ts';
 import { LookupCacheCheck } from './discovery/lookup-cache.ts';
-import { RoundTripEstimateCheck } from './membership/round-trip-estimate.ts';
 import { RateLimitsCheck } from './runtime/rate-limits.ts';
 import { RestartRecoveryCheck } from './runtime/restart-recovery.ts';
 import { AdmissionProtocolCheck } from './membership/admission-protocol.ts';
@@ -123,7 +108,6 @@ import { BillAmountsCheck } from './economy/usage/bills.ts';
 import { LedgerDoubleEntryCheck } from './economy/ledger/double-entry.ts';
 import { AnswerMeteringCheck } from './economy/usage/answer-metering.ts';
 import { AgentMeteringCheck } from './economy/usage/agent-metering.ts';
-import { HostMeteringCheck } from './economy/usage/host-metering.ts';
 import { StorageMeteringCheck } from './economy/usage/storage-metering.ts';
 import { BillCompletenessCheck } from './economy/usage/bill-completeness.ts';
 import { UsageDurabilityCheck } from './economy/usage/usage-durability.ts';
@@ -138,8 +122,6 @@ import { TesterIsolationCheck } from './membership/tester-isolation.ts';
 import { LedgerPersistenceCheck } from './economy/ledger/persistence.ts';
 import { PriorityAssignmentCheck } from './economy/usage/priority-assignment.ts';
 import { VoucherCheck } from './economy/ledger/vouchers.ts';
-import { AppliedTrustCheck } from './trust/applied-trust.ts';
-import { AppliedSettingsCheck } from './governance/applied-settings.ts';
 import { AuditCheck } from './trust/audits.ts';
 import { DemotionCheck } from './trust/demotions.ts';
 import { BoardSignaturesCheck } from './membership/board-signatures.ts';
@@ -152,12 +134,9 @@ const CLASSES = [
   SingleOutcomeCheck,
   RejectionCauseCheck,
   ForwardingCheck,
-  TimeoutsCheck,
-  RejectionCodesCheck,
   RequestedTrustCheck,
   RequiredTrustCheck,
   DemotionCheck,
-  AppliedTrustCheck,
   LevelEvidenceCheck,
   LevelAssignmentCheck,
   PromptResidencyCheck,
@@ -166,12 +145,10 @@ const CLASSES = [
   AgentStopCheck,
   AgentStepResultsCheck,
   AgentPlanExecutionCheck,
-  AgentStatusReportsCheck,
   DeadlinesCheck,
   StreamOrderCheck,
   StreamRelayCheck,
   CancellationCheck,
-  LoadBalancingCheck,
   SpareCapacityCheck,
   FairSharesCheck,
   DuplicateExecutionCheck,
@@ -187,7 +164,6 @@ const CLASSES = [
   SingleCrossingCheck,
   ClusterRecordsCheck,
   BridgeSessionsCheck,
-  BridgeRetriesCheck,
   ManifestAuthenticityCheck,
   EquivocationCheck,
   LookupResultsCheck,
@@ -195,12 +171,8 @@ const CLASSES = [
   DirectoryAntiEntropyCheck,
   IncarnationsCheck,
   FalseDeathCheck,
-  ProbingCheck,
-  SuspicionTimeoutCheck,
   ReconnectionCheck,
-  MemberGossipCheck,
   LookupCacheCheck,
-  RoundTripEstimateCheck,
   RateLimitsCheck,
   RestartRecoveryCheck,
   AdmissionProtocolCheck,
@@ -225,10 +197,7 @@ const CLASSES = [
   RejectedWritesCheck,
   PodAvailabilityCheck,
   PodTransferTimeoutCheck,
-  PolicyEnforcementCheck,
   DeletionProtocolCheck,
-  AgentAdmissionCheck,
-  JobExecutionCheck,
   DeletionCertificatesCheck,
   ErasureNoticeCheck,
   LocksCheck,
@@ -242,7 +211,6 @@ const CLASSES = [
   PodEncryptionCheck,
   PodReceiptsCheck,
   ModelIntegrityCheck,
-  CatalogPersistenceCheck,
   ModelResidencyCheck,
   LastCopyCheck,
   ModelRevocationCheck,
@@ -250,7 +218,6 @@ const CLASSES = [
   CanaryRolloutCheck,
   ChunkServingCheck,
   VersionUpgradeCheck,
-  ModelOperatorOrdersCheck,
   DecisionAgreementCheck,
   BallotCountCheck,
   MajorityRuleCheck,
@@ -263,14 +230,12 @@ const CLASSES = [
   CharterRulesCheck,
   CouncilSeatsCheck,
   EffectiveSettingsCheck,
-  AppliedSettingsCheck,
   StatementAgreementCheck,
   DebtNoticeCheck,
   AnswerMeteringCheck,
   UsageDurabilityCheck,
   BillCompletenessCheck,
   StorageMeteringCheck,
-  HostMeteringCheck,
   AgentMeteringCheck,
   PriorityOrderCheck,
   LifelineAllowanceCheck,
@@ -296,9 +261,7 @@ const CLASSES = [
 ] as const;
 
 /** The name of an invariant that has its own class or assertions. */
-export type CheckedName = InstanceType<(typeof CLASSES)[number]>['name'] | AssertedInvariant['name'];
-
-export type InvariantName = CheckedName | keyof typeof INVARIANT_ALIASES;
+export type InvariantName = InstanceType<(typeof CLASSES)[number]>['name'] | AssertedInvariant['name'];
 
 /** Creates the invariants for one run. `contents-declared` is slow, so it runs only if `isChecking` is set. */
 export function createInvariants(lineage: Lineage, isChecking: boolean): Invariant[] {
@@ -310,4 +273,4 @@ export function createInvariants(lineage: Lineage, isChecking: boolean): Invaria
 }
 
 /** The names of all invariants. Constructors only store their argument, so null is safe here. */
-export const INVARIANTS = createInvariants(null as never, true).map(({ name }) => name as CheckedName);
+export const INVARIANTS = createInvariants(null as never, true).map(({ name }) => name as InvariantName);

@@ -1,9 +1,6 @@
 /** `cli/bundle.ts` replaces this module with its values, so that reading a scenario does not load every invariant. */
-import { INVARIANT_ALIASES } from './aliases.ts';
-import { INVARIANTS, type InvariantName } from './all.ts';
+import { INVARIANTS } from './all.ts';
+import { RETIRED_CHECKS } from '../../migrations/results/checks.ts';
 
 /** The invariant names that a scenario may use. */
-export const INVARIANTS_AND_ALIASES = [...INVARIANTS, ...Object.keys(INVARIANT_ALIASES)] as [
-  InvariantName,
-  ...InvariantName[],
-];
+export const INVARIANT_NAMES = [...RETIRED_CHECKS, ...INVARIANTS] as const;

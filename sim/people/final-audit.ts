@@ -223,7 +223,6 @@ export class FinalAudit implements Actor {
     this.world.client.say(user, gateway.cluster, { n: NO_REQUEST, gateway: offset, attempt: 0 }, USES_QUERY, {
       subscriber: user,
       after,
-      wantsCompleteness: true,
     });
   }
 

@@ -18,7 +18,7 @@ export interface ProposalHistory {
   readonly track: string;
   /** The proposed changes. */
   readonly changes: readonly ChangeRecord[];
-  /** The candidates of an election. Absent for a yes/no proposal, and in runs up to release 0.5.0. */
+  /** The candidates of an election. Absent for a yes/no proposal. */
   readonly candidates?: readonly string[];
   /** The proposal's timestamp, or the time at which a validator first had it if that is earlier. */
   readonly proposedUs: number;

@@ -334,9 +334,3 @@ export interface Fact {
    */
   readonly others: readonly { node: string; region: string; reason: string; code?: string }[];
 }
-
-/** @deprecated Use `RequestTrace`. */
-export type RequestStory = RequestTrace;
-
-/** @deprecated Use `RequestTraceStep`. */
-export type StoryStep = RequestTraceStep;

@@ -69,7 +69,7 @@ export interface Summary {
   readonly warnings?: readonly string[];
   /** Set if the run exceeded the fault model. `warnings` says the same in words. */
   readonly beyondModel?: BeyondModel;
-  /** Which invariants were checked: `all`, or only the `guarantees`. Absent in runs recorded by earlier releases. */
+  /** Which invariants were checked: `all`, or only the `guarantees`. Absent if the run did not record it. */
   readonly checks?: Checks;
   /** Present if the run used fast mode, which checks only some of the guarantees. */
   readonly fast?: FastReport;
@@ -119,7 +119,7 @@ export interface Summary {
     readonly certified: number;
     /** Replicas still in a forbidden region at the end, past the time allowed for moving them (R6.1-6). */
     readonly astray: number;
-    /** Successful reads that were marked as possibly stale (R6.1-8). Absent in runs recorded by earlier releases. */
+    /** Successful reads that were marked as possibly stale (R6.1-8). Absent if the run did not record it. */
     readonly stale?: number;
     /** Completed pod requests, by result or error code. */
     readonly ended: Readonly<Record<string, number>>;

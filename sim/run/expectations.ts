@@ -1,6 +1,5 @@
 /** Names the expectations that a run does not check. */
 import { isSuspended } from '../checks/suspensions.ts';
-import { resolveAlias } from '../invariants/aliases.ts';
 import { BUILT_IN_INVARIANTS } from './evaluations.ts';
 import type { ResolvedExpectations, ResolvedScenario } from '../scenario/resolved.ts';
 
@@ -14,8 +13,7 @@ export interface Expectation {
 export function listUnchecked(written: ResolvedExpectations, run: ResolvedScenario): Expectation[] {
   const checked = listExpectations(run.expectations).filter(
     ({ key, name }) =>
-      key !== 'always' ||
-      BUILT_IN_INVARIANTS.some((one) => one.name === resolveAlias(name!) && !isSuspended(run, one)),
+      key !== 'always' || BUILT_IN_INVARIANTS.some((one) => one.name === name && !isSuspended(run, one)),
   );
   return listExpectations(written).filter(
     ({ key, name }) => !checked.some((one) => one.key === key && one.name === name),

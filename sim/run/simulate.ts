@@ -8,7 +8,7 @@ import type { ResolvedScenario } from '../scenario/resolved.ts';
 import { MAX_OVERRUN_US } from '../base/run-limits.ts';
 import { WatcherPair } from '../world/watcher.ts';
 import { World, type Watcher } from '../world/world.ts';
-import { upgradeScenario } from '../scenario/upgrade.ts';
+import { upgradeScenario } from '../../migrations/results/scenarios.ts';
 import type { UserRequest } from '../people/users/user-request.ts';
 import { needsHistory, needsRequestList, releasableUntilUs, RELEASE_PERIOD_US } from './retention.ts';
 import { withFastMode } from '../base/fast-mode.ts';

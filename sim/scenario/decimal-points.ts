@@ -1,6 +1,6 @@
 /**
  * The point in `1.250ms` could separate thousands, so the field schemas reject it. But programs that print three decimals
- * produce such values, and release 0.1.0 accepted them. A scenario therefore reads them as decimals, with a note. Whole
+ * produce such values. A scenario therefore reads them as decimals, with a note. Whole
  * numbers and amounts of money are still rejected.
  */
 import type { z } from 'zod';

@@ -3,7 +3,7 @@ import type { ResolvedScenario } from './resolved.ts';
 import { ScenarioError } from './scenario-error.ts';
 import type { Problem } from '../../formats/problem-report.ts';
 import { problemOfFile, isResolved } from '../../formats/source.ts';
-import { upgradeScenario } from './upgrade.ts';
+import { upgradeScenario } from '../../migrations/results/scenarios.ts';
 
 /** A resolved scenario with its hash. `watershed resolve` prints this format, and saved runs and failures use it. */
 export interface ResolvedFile {

@@ -19,7 +19,7 @@ import type { ResolvedOrder } from './orders/resolved-orders.ts';
 import type { ResolvedSwarm } from './adversaries/resolved-swarm.ts';
 
 export type { FaultKind, ResolvedFault } from './faults/resolved-faults.ts';
-export type { MaliciousRole, ResolvedAdversary, ResolvedMalice } from './adversaries/resolved-adversaries.ts';
+export type { MaliciousRole, ResolvedAdversary } from './adversaries/resolved-adversaries.ts';
 export type { OrderKind, ResolvedOrder } from './orders/resolved-orders.ts';
 export type { ResolvedSwarm } from './adversaries/resolved-swarm.ts';
 export type {

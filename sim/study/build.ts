@@ -13,7 +13,7 @@ const PACKAGES = ['seedrandom', 'fast-check'];
 /** Accepts both quote styles, because the compiler changes them. */
 const IMPORTED = /(?:from|import)\s*['"](\.[^'"]+)['"]/g;
 
-/** Returns the version plus a machine-independent hash of the code in the folder `sim`, e.g. `0.1.0-3fa95c01`. */
+/** Returns the version plus a machine-independent hash of the code in the folder `sim`, as `VERSION-3fa95c01`. */
 export function buildIdOf(sim: URL = new URL('../', import.meta.url)): string {
   const extension = import.meta.url.endsWith('.ts') ? '.ts' : '.js';
   const files = new Map<string, string>();

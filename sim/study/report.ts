@@ -25,16 +25,16 @@ export interface VariantReport extends RunLabel {
   readonly fast?: FastReport;
   /** The interval between stream pieces. Present if it is longer than in a live chat, as it is by default for traces. */
   readonly pieceUs?: number;
-  /** Variants share this number if their scenarios set the same amount of demand. Absent in older studies. */
+  /** Variants share this number if their scenarios set the same amount of demand. Absent if the study did not record it. */
   readonly demandGroup?: number;
   readonly runs: readonly Pick<RunResult, 'run' | 'seed' | 'digest' | 'verdict' | 'missedRevenues'>[];
-  /** The warnings of its runs. Absent in studies from before 0.3.0. */
+  /** The warnings of its runs. Absent if the study did not record them. */
   readonly warnings?: readonly VariantWarning[];
   readonly measures: VariantAnalysis['measures'];
   /** The name of the baseline. It is absent, as is `differences`, if the variant has no baseline. */
   readonly base?: string;
   readonly differences?: VariantAnalysis['differences'];
-  /** Present if some seed gives other decisions or winners than in the baseline. Absent in older studies. */
+  /** Present if some seed gives other decisions or winners than in the baseline. */
   readonly changedDecisions?: ChangedDecisions;
 }
 

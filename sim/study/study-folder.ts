@@ -9,7 +9,7 @@ import { estimateTables, measuresTable, warningsTable } from './result-tables.ts
 import type { Study } from './study.ts';
 import { MANIFEST, writeTables, type LabelledTables, type TableOptions } from './table-writer.ts';
 import { StudyError } from './variant.ts';
-import { upgradeScenario } from '../scenario/upgrade.ts';
+import { upgradeScenario } from '../../migrations/results/scenarios.ts';
 
 /** The top-level fields in which one resolved scenario differs from another. */
 interface ScenarioChanges {

@@ -6,7 +6,7 @@ import { columnOf, type VariantResults } from './results.ts';
 import { ALPHA, suggestSeeds } from './statistics.ts';
 import { findBaselines, type RunLabel, type Variant } from './variant.ts';
 
-/** Studies of release 0.1.0 did not store their scenarios. */
+/** The scenario is absent if the study did not store it. */
 export type AnalysedVariant = RunLabel & Partial<Pick<Variant, 'scenario'>>;
 
 /** `fixed` if some trace is the same for every seed, and `resampled` if all traces vary. */

@@ -1,6 +1,5 @@
 /** The virtual clock, and the order of events: by time, then by source, then by the source's counter. */
 import type { Peer } from '../../core/kernel/peers.ts';
-import { DeprecatedWorldMembers } from './deprecated-members.ts';
 import type { Identities } from '../base/identities.ts';
 import { MachineRows, type Machine } from './machine.ts';
 import { ReadAhead } from './read-ahead.ts';
@@ -16,7 +15,7 @@ const PREFETCH_THRESHOLD = 5_000;
 /** Warm-up before a scenario with `start: settled`. The bundled scenarios converge in about 1 s. */
 export const SETTLING_US = 10_000_000;
 
-export abstract class EventLoop extends DeprecatedWorldMembers {
+export abstract class EventLoop {
   abstract readonly scenario: ResolvedScenario;
   abstract readonly identities: Identities;
   abstract readonly machines: readonly Machine[];
@@ -36,7 +35,6 @@ export abstract class EventLoop extends DeprecatedWorldMembers {
   private readonly keys: number[] = [];
 
   constructor(scenario: ResolvedScenario) {
-    super();
     this.leadUs = scenario.start === 'settled' ? SETTLING_US : 0;
     this.nowUs = 0 - this.leadUs;
     this.rows = new MachineRows(scenario.nodes.length);

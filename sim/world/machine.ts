@@ -1,6 +1,5 @@
 import { Digest } from '../../core/kernel/digest.ts';
 import { NEVER_US } from '../../core/kernel/time.ts';
-import { WIRE_VERSION } from '../../core/node/codec.ts';
 import type { Inbox } from '../../core/node/inbox.ts';
 import type { Node } from '../../core/node/node-state.ts';
 import type { Peer } from '../../core/kernel/peers.ts';
@@ -12,6 +11,7 @@ import type { NetworkFilter } from '../adversaries/behaviour.ts';
 import type { ResolvedNodeFault } from '../scenario/faults/resolved-node-faults.ts';
 import type { Wire } from '../base/wire.ts';
 import type { ResolvedCosts, ResolvedNode } from '../scenario/resolved.ts';
+import { PROTOCOL } from '../../core/node/version.ts';
 
 type LossKind = 'wipe' | 'restore' | 'corruption' | 'lost-writes';
 const NO_LOSSES: readonly LossKind[] = [];
@@ -67,7 +67,7 @@ const NO_COSTS: ResolvedCosts = Object.freeze({ messageUs: 0, requestUs: 0, fram
 class RareState {
   adversary: NetworkFilter | null = null;
   wire: Wire | null = null;
-  wireVersion = WIRE_VERSION;
+  wireVersion = PROTOCOL;
   offBy: Set<ArmedFault> | null = null;
   faults: ArmedFault<ResolvedNodeFault>[] = [];
   backups = new Map<ArmedFault, Backup>();
@@ -242,15 +242,6 @@ export class Machine implements Clock {
     this.oddities.adversary = adversary;
   }
 
-  /** @deprecated Use `adversary`. */
-  get villain(): NetworkFilter | null {
-    return this.adversary;
-  }
-
-  set villain(adversary: NetworkFilter) {
-    this.adversary = adversary;
-  }
-
   /** The serialization boundary in checking runs, otherwise null. */
   get wire(): Wire | null {
     return this.odd === null ? null : this.odd.wire;
@@ -258,7 +249,7 @@ export class Machine implements Clock {
 
   /** The node's wire format version. It rejects all other versions. */
   get wireVersion(): number {
-    return this.odd === null ? WIRE_VERSION : this.odd.wireVersion;
+    return this.odd === null ? PROTOCOL : this.odd.wireVersion;
   }
 
   set wireVersion(version: number) {
@@ -295,20 +286,6 @@ export class Machine implements Clock {
 
   get disk(): SimulatedDisk {
     return (this.ownDisk ??= new SimulatedDisk());
-  }
-
-  /** @deprecated Use `disk`. */
-  get platter(): SimulatedDisk {
-    return this.disk;
-  }
-
-  /** @deprecated Use `startCount`. */
-  get lives(): number {
-    return this.startCount;
-  }
-
-  set lives(startCount: number) {
-    this.startCount = startCount;
   }
 
   /** The faults that keep the machine powered off. */

@@ -46,7 +46,7 @@ import { SimulatedEncryption } from '../base/sealed-contents.ts';
 import type { Fate, Watcher } from './watcher.ts';
 import type { WorldEvent } from '../base/world-events.ts';
 import { withFreshExtensions } from '../extensions/registry.ts';
-import { upgradeScenario } from '../scenario/upgrade.ts';
+import { upgradeScenario } from '../../migrations/results/scenarios.ts';
 import { Boards } from '../people/boards/boards.ts';
 import { Pace } from './pace.ts';
 import { Autoscaler } from '../people/operators/autoscaler.ts';

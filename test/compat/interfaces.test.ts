@@ -1,16 +1,15 @@
-/** Compares the names that earlier releases offered with today's. The tests in test/real/ compare their behaviour. */
+/** Compares the names that the latest release documented with today's. The tests in test/real/ compare their behaviour. */
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Command } from 'commander';
-import ts from 'typescript';
 import { createProgram } from '../../cli/main.ts';
 import { WORDINGS } from '../../core/wording/reason.ts';
 import * as live from '../../live/index.ts';
 import * as simulator from '../../index.ts';
-import { INVARIANTS_AND_ALIASES } from '../../sim/invariants/names.ts';
 import { TABLES } from '../../sim/tables/all.ts';
 import { ROOT } from './release.ts';
-import { COMMITS, expectKept, hasSample, readOffered, samplePath } from './samples.ts';
+import { expectKept, readOffered, samplePath, LATEST } from './samples.ts';
+import { expect } from 'chai';
 
 /** Lists the commands and their flags in the format of flags.txt. */
 function listFlags(command: Command, path: string): string[] {
@@ -25,43 +24,20 @@ function listFlags(command: Command, path: string): string[] {
       ];
     },
   );
-  const below = command.commands.flatMap((one) =>
-    [one.name(), ...one.aliases()].flatMap((name) => listFlags(one, `${path} ${name}`)),
-  );
+  const below = command.commands.flatMap((one) => listFlags(one, `${path} ${one.name()}`));
   return [path, ...flags.map((flag) => `${path} ${flag}`), ...below];
 }
 
-function listFlagsInHelp(lines: readonly string[]): string[] {
+/** Returns the lines of flags.txt whose command and flag the release's help showed. The others were hidden old names. */
+function listShownFlags(): string[] {
+  const shown = new Set<string>();
   let path = '';
-  return lines.flatMap((line) => {
-    if (line.startsWith('## ')) return (path = line.slice(3).trim());
-    const [, short, long] = /^ {2}(?:(-\w), )?(--[\w-]+)/.exec(line) ?? [];
-    return long === '--help' ? [] : [short ?? [], long ?? []].flat().map((flag) => `${path} ${flag}`);
-  });
-}
-
-/** Lists the exports of the build and their members in the format of members.txt. */
-function listMembers(): string[] {
-  const entries = { watershed: 'dist/index.d.ts', 'watershed/live': 'dist/live/index.d.ts' };
-  const options = { module: ts.ModuleKind.NodeNext, strict: true, types: [], lib: ['lib.es2023.d.ts'] };
-  const program = ts.createProgram(
-    Object.values(entries).map((file) => join(ROOT, file)),
-    options,
-  );
-  const checker = program.getTypeChecker();
-  return Object.entries(entries).flatMap(([id, file]) =>
-    checker
-      .getExportsOfModule(checker.getSymbolAtLocation(program.getSourceFile(join(ROOT, file))!)!)
-      .flatMap((alias) => {
-        const symbol = alias.flags & ts.SymbolFlags.Alias ? checker.getAliasedSymbol(alias) : alias;
-        const types = [checker.getDeclaredTypeOfSymbol(symbol), checker.getTypeOfSymbol(symbol)];
-        const members = types
-          .flatMap((type) => (type.isUnion() ? type.types : type))
-          .flatMap((type) => type.getProperties())
-          .map(({ name }) => `.${name}`);
-        return ['', ...members].map((member) => `${id} ${alias.name}${member}`);
-      }),
-  );
+  for (const line of readOffered('commands.txt')) {
+    if (line.startsWith('## ')) shown.add((path = line.slice(3).trim()));
+    const flags = /^ {2}(?:(-\w), )?(--[\w-]+)/.exec(line)?.slice(1) ?? [];
+    for (const flag of flags) shown.add(`${path} ${flag}`);
+  }
+  return readOffered('flags.txt').filter((line) => shown.has(line.replace(/( \$| VALUE|=).*/, '')));
 }
 
 interface Schema {
@@ -100,48 +76,37 @@ function listScenarioKeys(file: string): string[] {
   return list(root, '');
 }
 
-let members: string[] | undefined;
-
-for (const commit of COMMITS)
-  describe(`the interfaces of release ${commit}`, () => {
-    it('keep every command and flag', () => {
-      const current = listFlags(createProgram(), 'watershed');
-      expectKept(listFlagsInHelp(readOffered(commit, 'commands.txt')), current);
-      if (hasSample(commit, 'offered/flags.txt')) expectKept(readOffered(commit, 'flags.txt'), current);
-    });
-
-    it('keep every export and its members', () => {
-      expectKept(readOffered(commit, 'exports.txt'), [
-        ...Object.keys(simulator).flatMap((name) => [name, `watershed ${name}`]),
-        ...Object.keys(live).map((name) => `watershed/live ${name}`),
-      ]);
-      expectKept(readOffered(commit, 'members.txt'), (members ??= listMembers()));
-    });
-
-    if (commit === '94c1fc3') return;
-
-    it('keep every scenario key', () => {
-      const released = listScenarioKeys(samplePath(commit, 'offered/scenario.schema.json'));
-      expectKept(released, listScenarioKeys(join(ROOT, 'scenarios/scenario.schema.json')));
-    });
-
-    it('keeps every invariant name valid in scenarios', () => {
-      const schema = readFileSync(samplePath(commit, 'offered/scenario.schema.json'), 'utf8');
-      const [names] = /\[[^[\]]*"one-outcome"[^[\]]*\]/.exec(schema)!;
-      expectKept(JSON.parse(names) as string[], INVARIANTS_AND_ALIASES);
-    });
-
-    if (hasSample(commit, 'offered/reasons.txt'))
-      it('keep every reason code', () =>
-        expectKept(readOffered(commit, 'reasons.txt'), Object.keys(WORDINGS)));
-
-    it('keep every column', () => {
-      const released = readOffered(commit, 'columns.txt').map((line) => line.split(' ', 2).join(' '));
-      const current = TABLES.flatMap(({ name, header }) => header.map((column) => `${name} ${column}`));
-      // These depend on the runs that are written. stored-results.real.ts checks them, and the order of all columns.
-      expectKept(
-        released.filter((one) => !/^(measures |warnings |runs (variant|set\.))/.test(one)),
-        current,
-      );
-    });
+describe(`the interfaces of release ${LATEST}`, () => {
+  it('keep every command and flag that the help showed', () => {
+    const released = listShownFlags();
+    expect(released).to.have.length.above(2_000);
+    expectKept(released, listFlags(createProgram(), 'watershed'));
   });
+
+  it('keep every function, class and constant', () => {
+    expectKept(readOffered('exports.txt'), [
+      ...Object.keys(simulator).map((name) => `watershed ${name}`),
+      ...Object.keys(live).map((name) => `watershed/live ${name}`),
+    ]);
+  });
+
+  it('keep every scenario key', () => {
+    const released = listScenarioKeys(samplePath(LATEST, 'offered/scenario.schema.json'));
+    expectKept(released, listScenarioKeys(join(ROOT, 'scenarios/scenario.schema.json')));
+  });
+
+  it('keep every reason code, other than those about earlier releases', () => {
+    const released = readOffered('reasons.txt').filter((code) => !/-upgrade$|^unverifiable-pods$/.test(code));
+    expectKept(released, Object.keys(WORDINGS));
+  });
+
+  it('keep every column', () => {
+    const released = readOffered('columns.txt').map((line) => line.split(' ', 2).join(' '));
+    const current = TABLES.flatMap(({ name, header }) => header.map((column) => `${name} ${column}`));
+    // These depend on the runs that are written. stored-results.real.ts checks them, and the order of all columns.
+    expectKept(
+      released.filter((one) => !/^(measures |warnings |runs (variant|set\.))/.test(one)),
+      current,
+    );
+  });
+});

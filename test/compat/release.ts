@@ -6,7 +6,6 @@ import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { fileURLToPath, pathToFileURL } from 'node:url';
 import { VERSION } from '../../core/node/version.ts';
-import type * as Codec from '../../core/node/codec.ts';
 import type * as LiveLibrary from '../../live/index.ts';
 import type { Ran } from '../live/hosts.ts';
 
@@ -68,11 +67,6 @@ export class Release {
     return import(pathToFileURL(join(this.root, 'dist/live/index.js')).href);
   }
 
-  /** Loads the release's wire format. */
-  codec(): Promise<typeof Codec> {
-    return import(pathToFileURL(join(this.root, 'dist/core/node/codec.js')).href);
-  }
-
   /** Runs `watershed LINE`. Double quotes group words. */
   run(line: string, shell: Shell): Promise<Ran> {
     return new Promise((resolve) =>
@@ -102,11 +96,11 @@ export class Release {
 }
 
 export const CURRENT = new Release(VERSION, null);
+export const RELEASE_0_6 = new Release('0.6.0', '68192ef9');
 export const RELEASE_0_5 = new Release('0.5.0', '0cd9cb0c');
 export const RELEASE_0_4 = new Release('0.4.0', 'a8d93e5a');
 export const RELEASE_0_3 = new Release('0.3.0', 'b23ea472');
 export const RELEASE_0_2 = new Release('0.2.0', 'aedcc328');
-export const RELEASE_0_1 = new Release('0.1.0', '23499b29');
 
 function optionsOf({ cwd, env }: Shell): { cwd: string; env: NodeJS.ProcessEnv } {
   // The commands use only loopback, and Node would read the extra certificates at every start.

@@ -14,16 +14,20 @@ export const VERSIONS = {
   b23ea472: '0.3.0',
   a8d93e5a: '0.4.0',
   '0cd9cb0c': '0.5.0',
+  '68192ef9': '0.6.0',
 } as const;
 export type Commit = keyof typeof VERSIONS;
 export const COMMITS = Object.keys(VERSIONS) as Commit[];
+
+/** The only release whose programs must keep working, and whose interfaces are listed. */
+export const LATEST: Commit = '68192ef9';
 
 /** The samples' attestations and API keys last a year. From this day on, the tests renew them as an operator would. */
 export const isRenewalDue = Date.now() > Date.parse('2027-12-29');
 
 /** Returns `it` for the latest release, and `itLong` for older ones, whose slow repetitions CI omits. */
 export function itLongUnlessLatest(commit: Commit): typeof itLong {
-  return commit === COMMITS.at(-1) ? it : itLong;
+  return commit === LATEST ? it : itLong;
 }
 
 export function samplePath(commit: Commit, name: string): string {
@@ -34,18 +38,18 @@ export function hasSample(commit: Commit, name: string): boolean {
   return existsSync(samplePath(commit, name));
 }
 
-/** Returns the lines of a list in offered/, without comments. */
-export function readOffered(commit: Commit, name: string): string[] {
-  const lines = readFileSync(samplePath(commit, `offered/${name}`), 'utf8').split('\n');
-  return lines.filter((line) => line !== '' && !line.startsWith('# '));
+/** Names that exist only for earlier programs or nodes. The changelog lists them with their replacements. */
+const REMOVED = /^\.pods\.(unknown|usage\.awaitingUpgrade)\b/;
+
+/** Returns the lines of a list of the latest release's interfaces, without comments. */
+export function readOffered(name: string): string[] {
+  const lines = readFileSync(samplePath(LATEST, `offered/${name}`), 'utf8').split('\n');
+  return lines.filter((line) => line !== '' && !line.startsWith('# ') && !REMOVED.test(line));
 }
 
 /** Returns the routes of a node, or of the dashboard, whose paths start with /api/. */
-export function readRoutes(
-  commit: Commit,
-  server: 'node' | 'dashboard',
-): { method: string; path: string; status: number }[] {
-  return readOffered(commit, 'routes.txt')
+export function readRoutes(server: 'node' | 'dashboard'): { method: string; path: string; status: number }[] {
+  return readOffered('routes.txt')
     .map((line) => line.split(' '))
     .filter(([, path]) => path.startsWith('/api/') === (server === 'dashboard'))
     .map(([method, path, status]) => ({ method, path, status: Number(status) }));
@@ -73,9 +77,9 @@ export function expectKept(released: readonly string[], current: Iterable<string
 }
 
 /** Fails unless the JSON texts together have every field and type of the release's list with this name. */
-export function expectFields(commit: Commit, name: string, ...texts: string[]): void {
+export function expectFields(name: string, ...texts: string[]): void {
   expectKept(
-    readOffered(commit, `json/${name}.txt`),
+    readOffered(`json/${name}.txt`),
     texts.flatMap((text) => listFields(JSON.parse(text))),
   );
 }

@@ -5,7 +5,18 @@ import { dirname, join } from 'node:path';
 import { readSource, ROOT } from '../support/repository.ts';
 
 /** The parts of the checkout that the examples need. */
-const FOLDERS = ['cli', 'core', 'examples', 'formats', 'scenarios', 'sim', 'live', 'viz', 'test'];
+const FOLDERS = [
+  'cli',
+  'core',
+  'examples',
+  'formats',
+  'migrations',
+  'scenarios',
+  'sim',
+  'live',
+  'viz',
+  'test',
+];
 const FILES = ['index.ts', 'package.json', 'package-lock.json', 'tsconfig.json', 'tsconfig.build.json'];
 
 /** Copies the checkout, and applies the code of docs/internals/extending.md, or of one of its sections. */

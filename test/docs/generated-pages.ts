@@ -6,7 +6,6 @@ import { formatAs } from './format.ts';
 import { KINDS } from '../../core/node/protocol.ts';
 import { Lineage } from '../../sim/checks/lineage.ts';
 import { ASSERTED_INVARIANTS } from '../../core/kernel/check.ts';
-import { INVARIANT_ALIASES } from '../../sim/invariants/aliases.ts';
 import { createInvariants } from '../../sim/invariants/all.ts';
 import { METRICS } from '../../sim/record/files.ts';
 import { TABLES } from '../../sim/tables/all.ts';
@@ -36,7 +35,7 @@ export const API_PAGE = pathOf('docs/reference/api.md');
 
 /** Matches a generated section, from a marker such as `<!-- fields: NAME -->` to `<!-- end -->`. */
 const MADE =
-  /(<!-- (api|fields|top|columns|messages|invariants|assertions|aliases|play|reasons|routes|parameters): (\S+) -->\n)[^]*?(<!-- end -->)/g;
+  /(<!-- (api|fields|top|columns|messages|invariants|assertions|play|reasons|routes|parameters): (\S+) -->\n)[^]*?(<!-- end -->)/g;
 
 const MAKERS: Readonly<Record<string, (name: string) => string>> = {
   api: describeApi,
@@ -49,11 +48,6 @@ const MAKERS: Readonly<Record<string, (name: string) => string>> = {
     tableOf(
       ['Name', 'Statement'],
       Object.entries(ASSERTED_INVARIANTS).map(([name, statement]) => [`\`${name}\``, asSentence(statement)]),
-    ),
-  aliases: () =>
-    tableOf(
-      ['Alias', 'Checked by'],
-      Object.entries<string>(INVARIANT_ALIASES).map((names) => names.map((name) => `\`${name}\``)),
     ),
   reasons: listReasons,
   routes: describeRoutes,

@@ -1,9 +1,10 @@
 import fc from 'fast-check';
 import { createRandom, drawBelow, type RandomState } from '../../core/kernel/rng.ts';
-import { MAX_ENVELOPE_BYTES, WIRE_VERSION, Encoder } from '../../core/node/codec.ts';
+import { MAX_ENVELOPE_BYTES, Encoder } from '../../core/node/codec.ts';
 import type { Envelope } from '../../core/kernel/envelope.ts';
 import { ALL_KINDS, envelopesOfKind, type Pool } from '../support/arbitraries.ts';
 import type { TestPeers } from '../support/test-peers.ts';
+import { PROTOCOL } from '../../core/node/version.ts';
 
 /** Number of sample envelopes per message kind. */
 const SAMPLES_OF_A_KIND = 60;
@@ -36,7 +37,7 @@ export class MalformedInputs {
     if (draw < 8) return this.chance(this.below(MAX_CHANCE_BYTES));
     if (draw < 16) return this.headedChance();
     if (draw < 40) return this.original();
-    if (draw < 43) return this.original().with(1, (WIRE_VERSION + 1 + this.below(255)) % 256);
+    if (draw < 43) return this.original().with(1, (PROTOCOL + 1 + this.below(255)) % 256);
     if (draw === 43 && this.below(20) === 0) return this.oversized;
     let bytes = this.original();
     for (let faults = 1 + this.below(3); faults > 0 && bytes.length > 0; faults--) bytes = this.damage(bytes);
@@ -60,7 +61,7 @@ export class MalformedInputs {
   private headedChance(): Uint8Array {
     const { kind } = ALL_KINDS[this.below(ALL_KINDS.length)];
     const written = kind < 128 ? [kind] : [(kind % 128) | 128, Math.floor(kind / 128)];
-    return Uint8Array.of(0x57, WIRE_VERSION, ...written, ...this.chance(this.below(MAX_CHANCE_BYTES)));
+    return Uint8Array.of(0x57, PROTOCOL, ...written, ...this.chance(this.below(MAX_CHANCE_BYTES)));
   }
 
   private damage(bytes: Uint8Array): Uint8Array {

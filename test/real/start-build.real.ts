@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { expect } from 'chai';
 import { ROOT } from '../support/repository.ts';
 
-const FOLDERS = ['core', 'formats', 'sim', 'live', 'viz', 'cli', 'scenarios', 'examples'];
+const FOLDERS = ['core', 'formats', 'migrations', 'sim', 'live', 'viz', 'cli', 'scenarios', 'examples'];
 const FILES = [
   'index.ts',
   'package.json',

@@ -21,6 +21,7 @@ import {
   readRoutes,
   samplePath,
   unpack,
+  LATEST,
 } from '../compat/samples.ts';
 import { eventually } from '../live/hosts.ts';
 
@@ -53,6 +54,7 @@ const BOOKS = {
   b23ea472: { month: '2026-12', bill: '3.572', cash: /cash 1,000\.00/ },
   a8d93e5a: { month: '2027-01', bill: '3.572', cash: /cash 1,000\.00/ },
   '0cd9cb0c': { month: '2027-01', bill: '3.572', cash: /cash 1,000\.00/ },
+  '68192ef9': { month: '2027-01', bill: '3.572', cash: /cash 1,000\.00/ },
 };
 
 for (const commit of COMMITS)
@@ -70,7 +72,6 @@ for (const commit of COMMITS)
       : { WATERSHED_AT: 'live', WATERSHED_OWNER: 'owner' };
     const daemons: Daemon[] = [];
     let cwd: string;
-    let url = GATEWAY;
     const run = (line: string) => CURRENT.run(line, { cwd, env });
     const must = (line: string) => eventually(line, () => CURRENT.must(line, { cwd, env }));
     const output = async (line: string) => (await must(line)).output;
@@ -82,7 +83,6 @@ for (const commit of COMMITS)
         const scenario = commit === '94c1fc3' ? 'pods-at-home.yaml' : 'village.yaml';
         daemons.push(CURRENT.start(`live ${scenario} --dir live --port 0`, { cwd }));
         await daemons[0].waitFor('Ctrl-C');
-        [url] = /http:\/\/[\d.:]+/.exec(daemons[0].log)!;
         return;
       }
       expect(Date.now(), "the sample's admissions have expired; see test/compat/README.md").to.be.below(
@@ -133,20 +133,21 @@ for (const commit of COMMITS)
       );
     });
 
-    it('offer every released route and metric', async () => {
-      const changed: string[] = [];
-      for (const { method, path, status } of readRoutes(commit, 'node')) {
-        const target = path.replace(/OWNER|HASH|ID/, 'a'.repeat(64)).replace('NUMBER', '1');
-        const response = await clientFetch((/^\/(health|ready)z/.test(path) ? METRICS : url) + target, {
-          method,
-        });
-        const text = await response.text();
-        if (response.status !== status) changed.push(`${method} ${path}: ${response.status} ${text}`);
-      }
-      expect(changed).to.deep.equal([]);
-      const metrics = await (await fetch(`${isPilot ? METRICS : url}/metrics`)).text();
-      expectKept(readOffered(commit, 'metrics.txt'), metrics.match(/(?<=^# TYPE ).*/gm)!);
-    });
+    if (commit === LATEST)
+      it('offer every released route and metric', async () => {
+        const changed: string[] = [];
+        for (const { method, path, status } of readRoutes('node')) {
+          const target = path.replace(/OWNER|HASH|ID/, 'a'.repeat(64)).replace('NUMBER', '1');
+          const response = await clientFetch((/^\/(health|ready)z/.test(path) ? METRICS : GATEWAY) + target, {
+            method,
+          });
+          const text = await response.text();
+          if (response.status !== status) changed.push(`${method} ${path}: ${response.status} ${text}`);
+        }
+        expect(changed).to.deep.equal([]);
+        const metrics = await (await fetch(`${METRICS}/metrics`)).text();
+        expectKept(readOffered('metrics.txt'), metrics.match(/(?<=^# TYPE ).*/gm)!);
+      });
 
     if (!isPilot) {
       it('keep a held version, a grant and the access log, and verify a conformance report', async () => {
@@ -158,9 +159,10 @@ for (const commit of COMMITS)
       return;
     }
 
-    itSlow("serve the release's program", () => {
-      expect(execFileSync(process.execPath, ['client.mjs'], { cwd, encoding: 'utf8' })).to.equal('ok\n');
-    });
+    if (commit === LATEST)
+      it("serve the release's program", () => {
+        expect(execFileSync(process.execPath, ['client.mjs'], { cwd, encoding: 'utf8' })).to.equal('ok\n');
+      });
 
     it('keep their API keys and revocations, and every released JSON field', async () => {
       const call = (key: string, path: string, body?: object) =>
@@ -179,10 +181,10 @@ for (const commit of COMMITS)
         status: (await run('node status paris --json')).out,
         trust: (await must('trust show --json')).out,
       };
-      for (const [name, text] of Object.entries(answers)) expectFields(commit, name, text);
+      for (const [name, text] of Object.entries(answers)) expectFields(name, text);
     });
 
-    if (hasSample(commit, 'offered/json/bill.txt'))
+    if (commit === LATEST)
       it("keep the JSON fields of the operators' and members' commands", async () => {
         // Empty lists would show no fields.
         await must('ledger spend 1EUR operations --to Printer');
@@ -190,7 +192,7 @@ for (const commit of COMMITS)
         await must('pod agent agent.json');
         const user = (await must('pod key')).out.trim();
         for (const [name, line] of Object.entries({ ...JSON_COMMANDS, 'ledger-keys': `ledger keys ${user}` }))
-          await eventually(line, async () => expectFields(commit, name, (await run(`${line} --json`)).out));
+          await eventually(line, async () => expectFields(name, (await run(`${line} --json`)).out));
       });
 
     itSlow('include a backup, from which a lost node is restored', async () => {
@@ -246,10 +248,10 @@ for (const commit of COMMITS.filter((one) => hasSample(one, 'kept/council.tar.gz
       }
     });
 
-    if (hasSample(commit, 'offered/json/cluster-peer.txt'))
+    if (commit === LATEST)
       it('keeps the JSON fields of its peering and debts', async () => {
-        expectFields(commit, 'cluster-peer', await output('spain', 'cluster peer --json'));
-        expectFields(commit, 'ledger-settle', await output('spain', 'ledger settle --json'));
+        expectFields('cluster-peer', await output('spain', 'cluster peer --json'));
+        expectFields('ledger-settle', await output('spain', 'ledger settle --json'));
       });
 
     itSlow("keeps a member's pod, which the recovery file opens", async () => {
@@ -321,14 +323,15 @@ for (const commit of COMMITS.filter((one) => hasSample(one, 'kept/files.tar.gz')
       expect((await must('pod show note.pod.zip')).output).to.contain('note 🙂.txt');
     });
 
-    it("streams files for the release's program", () => {
-      expect(execFileSync(process.execPath, ['files.mjs'], { cwd, encoding: 'utf8' })).to.equal('ok\n');
-    });
+    if (commit === LATEST)
+      it("streams files for the release's program", () => {
+        expect(execFileSync(process.execPath, ['files.mjs'], { cwd, encoding: 'utf8' })).to.equal('ok\n');
+      });
 
     it('keeps its imported payments and a withdrawn invitation, and enters no payment twice', async () => {
       await must('ledger import bank.csv --enter');
       const listed = JSON.parse((await must('ledger accounts --json')).out);
-      expectKept(readOffered(commit, 'json/accounts.txt'), listFields(listed));
+      expectKept(readOffered('json/accounts.txt'), listFields(listed));
       const member = listed.accounts.find(({ name }: { name: string }) => name?.includes('Zoé'));
       expect(member).to.include({ balanceMicros: 25_000_000 });
       expect((await must('ledger invitations')).output).to.contain('withdrawn');
@@ -337,7 +340,7 @@ for (const commit of COMMITS.filter((one) => hasSample(one, 'kept/files.tar.gz')
     it("keeps the order of the columns in the ledger's CSV files", async () => {
       await must('ledger accounts --csv accounts.csv');
       await must('ledger --csv journal.csv --names');
-      const released = readOffered(commit, 'columns-ledger.txt').map((line) => line.split(' '));
+      const released = readOffered('columns-ledger.txt').map((line) => line.split(' '));
       for (const table of new Set(released.map(([name]) => name))) {
         const columns = released.filter(([name]) => name === table).map(([, column]) => column);
         const header = read(`${table}.csv`).split(/\r?\n/)[0].split(',');

@@ -18,6 +18,7 @@ import {
   readRoutes,
   unpack,
   VERSIONS,
+  LATEST,
 } from '../compat/samples.ts';
 import { startBrowser, type TestBrowser } from '../viz/support/browser.ts';
 
@@ -40,7 +41,7 @@ for (const commit of COMMITS)
 
     /** Scripts may read columns by position, so new columns must come last. */
     function expectColumns(list: string, folder: string): void {
-      const released = readOffered(commit, list).map((line) => line.split(' '));
+      const released = readOffered(list).map((line) => line.split(' '));
       for (const table of new Set(released.map(([name]) => name))) {
         const columns = released.filter(([name]) => name === table).map(([, column]) => column);
         const header = read(`${folder}/${table}.csv`).split('\n')[0].split(',');
@@ -61,18 +62,21 @@ for (const commit of COMMITS)
       expect(JSON.parse(out)).to.include({ verdict: 'pass' });
       const [stored, again] = ['run', 'again'].map((name) => JSON.parse(read(`${name}/summary.json`)));
       expectKept(Object.keys(stored), Object.keys(again));
-      expectKept(Object.keys(stored.invariants), Object.keys(again.invariants));
     });
 
-    it("include the release's scenarios, which still load", () => {
-      const input = execFileSync('git', ['archive', commit, 'scenarios'], { cwd: ROOT, maxBuffer: Infinity });
-      execFileSync('tar', ['-x'], { cwd, input });
-      const names = readdirSync(join(cwd, 'scenarios')).filter(
-        (name) => name.endsWith('.yaml') && /^scenario:/m.test(read(`scenarios/${name}`)),
-      );
-      expect(names).to.have.length.above(10);
-      for (const name of names) loadScenario(join(cwd, 'scenarios', name));
-    });
+    if (commit === LATEST)
+      it("include the release's scenarios, which still load", () => {
+        const input = execFileSync('git', ['archive', commit, 'scenarios'], {
+          cwd: ROOT,
+          maxBuffer: Infinity,
+        });
+        execFileSync('tar', ['-x'], { cwd, input });
+        const names = readdirSync(join(cwd, 'scenarios')).filter(
+          (name) => name.endsWith('.yaml') && /^scenario:/m.test(read(`scenarios/${name}`)),
+        );
+        expect(names).to.have.length.above(10);
+        for (const name of names) loadScenario(join(cwd, 'scenarios', name));
+      });
 
     if (commit === '23499b29') {
       it('keep their tables, which a different rerun does not replace', async () => {
@@ -98,11 +102,15 @@ for (const commit of COMMITS)
       });
     }
 
-    if (hasPrograms) {
-      itSlow("work with the release's program and extension", async () => {
-        expect(execFileSync(process.execPath, ['library.mjs'], { cwd, encoding: 'utf8' })).to.equal('ok\n');
+    if (hasPrograms)
+      itSlow('run again with their extension, and zoom into a month', async () => {
         await must('run extended/scenario.json --extension extension.ts --out extended-again');
         expectVersionNote((await must('zoom aggregate --month 2')).output);
+      });
+
+    if (commit === LATEST) {
+      it("work with the release's program", () => {
+        expect(execFileSync(process.execPath, ['library.mjs'], { cwd, encoding: 'utf8' })).to.equal('ok\n');
       });
 
       itSlow(
@@ -136,13 +144,14 @@ for (const commit of COMMITS)
         }
       });
 
-      itSlow('keep the columns and JSON fields of a run with a levy, and export its explorer', async () => {
-        const { out } = await must('run explorer.yaml --out levy-again --json');
-        expectColumns('columns-clusters.txt', 'levy-again');
-        expectKept(listFields(JSON.parse(read('levy.json'))), listFields(JSON.parse(out)));
-        await must('explore explorer.yaml --export explorer.html');
-        expect(read('explorer.html')).to.contain('Who pays the levy?');
-      });
+      if (commit === LATEST)
+        it('keep the columns and JSON fields of a run with a levy, and export its explorer', async () => {
+          const { out } = await must('run explorer.yaml --out levy-again --json');
+          expectColumns('columns-clusters.txt', 'levy-again');
+          expectKept(listFields(JSON.parse(read('levy.json'))), listFields(JSON.parse(out)));
+          await must('explore explorer.yaml --export explorer.html');
+          expect(read('explorer.html')).to.contain('Who pays the levy?');
+        });
     }
 
     if (hasSample(commit, 'kept/studies.tar.gz')) {
@@ -150,9 +159,11 @@ for (const commit of COMMITS)
         for (const [i, source] of ['sizing.yaml', 'sized/scenario.json'].entries())
           expect((await must(`run ${source} --out sized-${i}`)).output).to.contain('estimate');
       });
+    }
 
+    if (commit === LATEST) {
       it('keep the columns and JSON fields of an assembly', async () => {
-        expectFields(commit, 'assembly', (await must('run assembly.yaml --out assembly-again --json')).out);
+        expectFields('assembly', (await must('run assembly.yaml --out assembly-again --json')).out);
         expectColumns('columns-assembly.txt', 'assembly-again');
       });
 
@@ -163,7 +174,7 @@ for (const commit of COMMITS)
       ])
         it(`keep the JSON fields of ${line}`, async () => {
           writeFileSync(join(cwd, 'misspelt.yaml'), read('town.yaml').replace('duration', 'duraton'));
-          expectFields(commit, line.split(' ')[0], (await run(`${line} --json`)).out);
+          expectFields(line.split(' ')[0], (await run(`${line} --json`)).out);
         });
     }
 
@@ -204,7 +215,7 @@ for (const commit of COMMITS)
       it('show the run, whose sequence charts name the version that they need', async () => {
         const url = await view('run');
         await shows(JSON.parse(read('run/summary.json')).scenario);
-        for (const { path, status } of readRoutes(hasPrograms ? commit : 'aedcc328', 'dashboard'))
+        for (const { path, status } of readRoutes('dashboard'))
           expect((await fetch(url + path)).status, path).to.equal(status);
         if (kind !== 'request') return;
         await page.goto(`${url}/#view=sequence`);

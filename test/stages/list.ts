@@ -82,7 +82,7 @@ export const STAGES: readonly Stage[] = [
   { name: 'timing', needsIdleMachine: true, patterns: ['real/differential.real.ts'] },
   {
     name: 'compat',
-    patterns: ['real/{*previous*,extended-messages,live-folder,rolling-upgrade,stored-*,usage-sync}.real.ts'],
+    patterns: ['real/{added-messages,documented-*,live-folder,stored-*,upgrade*}.real.ts'],
   },
   { name: 'real', usesNetwork: true, patterns: ['real/*.real.ts', 'cli/package.test.ts'] },
   { name: 'live', patterns: ['{cli,conformance,docs,live,sim/queue}/**/*.test.ts'] },

@@ -1,7 +1,7 @@
 import type { Fact } from '../../sim/record/frame.ts';
 import { parseLine, readLines } from './line-file.ts';
 import type { RunView } from './run-view.ts';
-import { upgradeFact } from './released-runs.ts';
+import { upgradeFact } from '../../migrations/results/runs.ts';
 
 export async function readFacts({ files }: RunView): Promise<Fact[]> {
   const facts: Fact[] = [];

@@ -8,7 +8,7 @@ import type { LatencyBucket, LatencyQuery } from './latencies.ts';
 import { findDebtRefusals, groupFailures } from './failures.ts';
 import { findDebts, findDecisions, findEvents, type RunEvent } from './run-events.ts';
 import { parseLine, readBytes, readLines } from './line-file.ts';
-import { upgradeElections } from './released-elections.ts';
+import { upgradeElections } from '../../migrations/results/elections.ts';
 import { pathOf, type RunFiles } from './run-files.ts';
 import { TraceFile } from './trace-file.ts';
 import {
@@ -19,7 +19,8 @@ import {
   type RequestRow,
   type View,
 } from './view.ts';
-import { upgradeFact, upgradeTrace } from './released-runs.ts';
+import { upgradeFact, upgradeTrace } from '../../migrations/results/runs.ts';
+import { upgradeSummary } from '../../migrations/results/checks.ts';
 
 /** Answers dashboard queries from a run's files. Frames and request traces are indexed, and read on demand. */
 export class RunView implements View {
@@ -259,7 +260,7 @@ async function readAll<T>(files: RunFiles, name: string): Promise<Recorded<T>> {
 export async function readSummary(files: RunFiles): Promise<unknown> {
   if (!files.has('summary.json')) return null;
   try {
-    return JSON.parse(new TextDecoder().decode(await readBytes(files, 'summary.json')));
+    return upgradeSummary(JSON.parse(new TextDecoder().decode(await readBytes(files, 'summary.json'))));
   } catch (error) {
     throw new ViewError(`${pathOf(files, 'summary.json')}: ${(error as Error).message}`);
   }

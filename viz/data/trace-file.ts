@@ -10,7 +10,7 @@ import {
   type RequestQuery,
   type RequestRow,
 } from './view.ts';
-import { upgradeTrace } from './released-runs.ts';
+import { upgradeTrace } from '../../migrations/results/runs.ts';
 
 const NAME = 'requests.jsonl';
 const decoder = new TextDecoder();

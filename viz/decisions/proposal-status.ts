@@ -77,7 +77,7 @@ export interface Voter {
   /** The delegate, if the vote is delegated. */
   readonly to: string | null;
   readonly atUs: number | null;
-  /** In an election, the ranked candidates. Runs up to release 0.5.0 do not record them. */
+  /** In an election, the ranked candidates, if the run recorded them. */
   readonly ranking?: readonly string[];
 }
 

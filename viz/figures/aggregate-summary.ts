@@ -132,7 +132,7 @@ function describeService({ months }: AggregateResult): Sentence {
   const [answered, sent, demand] = (['answered', 'sent', 'demand'] as const).map((field) =>
     sum(months, (one) => one[field]),
   );
-  // Runs of releases up to 0.3.0 have no demand.
+  // The sum is 0 if the run did not record the demand.
   const met =
     demand === 0 ? '' : `${percent(answered, demand)} of everyone’s demand was met. Of the requests sent, `;
   const total = `In ${length}, ${met}${percent(answered, sent)} ${met === '' ? 'of requests ' : ''}were answered`;

@@ -5,7 +5,7 @@ import type { Metric } from '../../sim/record/measurement.ts';
 
 type Incomes = Pick<AggregateResult, 'incomes'>;
 
-/** Returns false unless a table has incomes, or the scenario states their distribution. Runs of releases up to 0.5.0 do not record that. */
+/** Returns false if the run recorded that no table has incomes, and that the scenario states no distribution. */
 export function hasIncomes({ incomes }: Incomes): boolean {
   return incomes?.some(({ fromTable, stated }) => fromTable + stated > 0) ?? true;
 }

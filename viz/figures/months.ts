@@ -89,7 +89,7 @@ export function byMonth(
     if (per !== undefined) sum[1] += record[per];
   }
   return Array.from(sums, (sum: [number, number] | undefined) => {
-    // Runs of earlier releases lack some fields.
+    // The sum is NaN if the run did not record a field.
     if (sum === undefined || Number.isNaN(sum[0] + sum[1])) return null;
     if (per === undefined) return sum[0];
     return sum[1] === 0 ? null : ((unit === '%' ? 100 : 1) * sum[0]) / sum[1];

@@ -51,7 +51,6 @@ function describeBody(body: string, votes: readonly VoteRecord[]): string[] {
   const motions = votes.filter((vote) => !isElection(vote));
   const changes = votes.filter((vote) => isElection(vote) || vote.recalled !== undefined).slice(-2);
   return [
-    // Runs of releases up to 0.5.0 name the winners only in the note.
     ...changes.map(
       (one) =>
         `In month ${one.month}, ${voters} ${(one.elected ?? one.recalled) ? describeSeats(one) : one.note}.`,

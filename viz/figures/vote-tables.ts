@@ -35,7 +35,7 @@ export function listVoteTables({ votes, ballots = [] }: AggregateResult): VoteTa
   ].filter(({ rows }) => rows.length > 0);
 }
 
-/** Runs up to release 0.5.0 record no candidates, but only an election is counted without a private majority. */
+/** Only an election has candidates, or is counted without a private majority. */
 function isElection({ candidates, wantedBy, outcome }: VoteRecord): boolean {
   return candidates !== undefined || (wantedBy === null && outcome !== 'not counted');
 }

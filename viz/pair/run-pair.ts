@@ -165,7 +165,7 @@ function findObstacle({ name, view, scenario, version }: Run, ownVersion: string
   if (view.header.source === 'live') return `run ${name} is a recording of live nodes`;
   if (scenario === null) return `the scenario.json of run ${name} is missing or was edited`;
   if (version !== ownVersion)
-    return `replaying run ${name} needs ${version === undefined ? 'an earlier release' : `Watershed ${version}`}, which recorded it, and this is ${ownVersion}`;
+    return `replaying run ${name} needs ${version === undefined ? 'the release' : `Watershed ${version}`}, which recorded it, and this is ${ownVersion}`;
   const missing = scenario.extensions?.find((id) => findLoaded(id)?.hash !== id.hash);
   if (missing !== undefined)
     return `run ${name} needs the extension ${describeExtension(missing)}, which was not passed with --extension`;

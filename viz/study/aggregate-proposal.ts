@@ -44,7 +44,7 @@ function explainVote(
   const cast = `The turnout was ${formatNumber(turnout)} of ${formatNumber(electorate)} votes.`;
   const seats = vote.elected === undefined ? [] : [...describeMethod(vote), ...tie];
   const effect = note === '' ? [] : [`Effect: ${note}.`];
-  // Only an election has no private majority. Runs up to release 0.5.0 name its winners only in the note.
+  // Only an election has no private majority.
   if (wantedBy !== null)
     return [
       `${place}, ${result}, with ${formatNumber(yes)} yes and ${formatNumber(no)} no.`,

@@ -6,12 +6,13 @@ import { hasMemberRows } from '../../sim/scenario/aggregate/resolved-members.ts'
 import { listDifferences } from '../../sim/scenario/differences.ts';
 import type { ResolvedScenario } from '../../sim/scenario/resolved.ts';
 import type { ResolvedFile } from '../../sim/scenario/resolved-file.ts';
-import { upgradeScenario } from '../../sim/scenario/upgrade.ts';
+import { upgradeScenario } from '../../migrations/results/scenarios.ts';
 import { ViewError } from '../data/view.ts';
 import type { AggregatePair } from '../figures/aggregate-pair.ts';
 import type { AggregateRun } from '../figures/aggregate-charts.ts';
 import { marksOf } from '../figures/marks.ts';
 import { readRows, recordOf } from './csv-rows.ts';
+import { hasCohorts } from '../../migrations/results/runs.ts';
 
 function readJson(folder: string, name: string): unknown {
   const path = join(folder, name);
@@ -48,8 +49,7 @@ export async function readAggregateRun(folder: string): Promise<AggregateRun> {
   if (hasMemberAssembly(scenario)) tables['assembly'] = [];
   if (existsSync(join(folder, 'ballots.csv'))) tables['ballots'] = [];
   for (const [name, records] of Object.entries(tables))
-    // Runs of releases up to 0.3.0 have no cohorts.
-    if (name !== 'cohorts' || summary.measurements?.some(({ metric }) => metric.name === 'demand met, %'))
+    if (name !== 'cohorts' || hasCohorts(summary))
       await readRows(join(folder, `${name}.csv`), (row) => records.push(recordOf(row)) > 0);
   const run = { events: [], ...summary, ...tables } as AggregateRun;
   return {

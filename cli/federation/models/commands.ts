@@ -11,7 +11,7 @@ export function addModelCommands(program: CliCommand): void {
   const add = (usage: string, summary: string, details?: string): CliCommand =>
     model
       .add(usage, summary, details)
-      .renamedOption('--dir', federationOption())
+      .addOption(federationOption())
       .gatewayOptions()
       .option(
         '--node <node>',
@@ -54,12 +54,9 @@ export function addModelCommands(program: CliCommand): void {
     .option('--purpose <text>', 'what the model is for', '')
     .option('--memory <MB>', 'memory that the model needs (default: twice its size)', parseNumber)
     .option('--regions <region...>', "regions that may store the model (default: the node's region)")
-    .renamedOption('--kept-in', new Option('--replicate-in <region...>', 'regions that must keep a replica'))
+    .addOption(new Option('--replicate-in <region...>', 'regions that must keep a replica'))
     .option('--approved-by <name...>', 'reviewers who approved this version')
-    .renamedOption(
-      '--no-point',
-      new Option('--no-promote', 'upload only, and keep the current stable version'),
-    )
+    .addOption(new Option('--no-promote', 'upload only, and keep the current stable version'))
     .examples(
       'model publish ./my-model --name my/model-v1 --regions eu',
       'model publish hf:sentence-transformers/all-MiniLM-L6-v2',
@@ -102,24 +99,22 @@ export function addModelCommands(program: CliCommand): void {
     .examples('model versions my/model-v1')
     .action((name: string, where: ModelTarget) => run('versions', where, name));
   add('promote', 'Make a version the stable one', 'One canary node per cluster tries the version first.')
-    .alias('point')
     .argument('<name>', 'model name')
     .argument('<version>', 'version number', parseNumber)
     .examples('model promote my/model-v1 2')
-    .action((name: string, version: number, where: ModelTarget) => run('point', where, name, version));
+    .action((name: string, version: number, where: ModelTarget) => run('promote', where, name, version));
   add('revoke', 'Stop all nodes from running a version')
     .argument('<name>', 'model name')
     .argument('<version>', 'version number', parseNumber)
-    .renamedOption(
-      '--in',
+    .addOption(
       new Option('--after <seconds>', 'delay before the revocation takes effect')
         .argParser(parseNumber)
         .default(60),
     )
     .yesOption()
     .examples('model revoke my/model-v1 2 --after 300')
-    .action((name: string, version: number, options: ModelTarget & { in: number }) =>
-      run('revoke', options, name, version, options.in),
+    .action((name: string, version: number, options: ModelTarget & { after: number }) =>
+      run('revoke', options, name, version, options.after),
     );
   for (const [verb, summary, details] of [
     ['pull', 'Download a model to a node', 'The command waits until the download is complete.'],

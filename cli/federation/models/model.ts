@@ -90,7 +90,7 @@ class ModelCommands {
     }
   }
 
-  async point(name: string, version: number): Promise<void> {
+  async promote(name: string, version: number): Promise<void> {
     const model = await this.find(name);
     const [{ id, withdrawnFrom }] = versionsOf(model, version);
     await this.nodes.withCaller('publisher', async (caller) => {
@@ -182,12 +182,12 @@ class ModelCommands {
       if (!isLoaded)
         printLine("It may still be loading. If it cannot be loaded, the node's node.log gives the reason.");
       printLine('To use it:');
-      const { dir } = this.where;
+      const { federation } = this.where;
       // The gateway may be in a neighbouring region, so the top-level region is suggested.
       const flags = {
         model: name,
         region: region.split('/')[0]!,
-        ...targetFlag(dir),
+        ...targetFlag(federation),
       };
       printCommand(['watershed ask', '"Where does the water go?"'], flags);
     });

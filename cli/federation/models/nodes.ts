@@ -13,7 +13,7 @@ import { UsageError } from '../../terminal/usage.ts';
 import { gatewaysIn, matchesNodeName, isNodeFolder } from '../../connection/targets.ts';
 
 export interface ModelTarget {
-  readonly dir?: string;
+  readonly federation?: string;
   readonly node?: string;
   readonly key?: string;
   readonly json?: boolean;
@@ -41,8 +41,8 @@ export class ModelNodes {
   private readonly folder: string | null;
 
   static async find(where: ModelTarget): Promise<ModelNodes> {
-    const { dir, node, key } = where;
-    const gateways = gatewaysIn(dir);
+    const { federation, node, key } = where;
+    const gateways = gatewaysIn(federation);
     const reader = key === undefined ? null : readIdentity(key);
     if (node !== undefined && isNodeFolder(node)) {
       const own = new OwnNode(node);
@@ -51,7 +51,7 @@ export class ModelNodes {
       const others = members.filter(({ id }) => id !== manifest.id);
       return new ModelNodes(where, null, reader, [{ name, types: manifest.type, url: node, own }, ...others]);
     }
-    const folder = gateways === null ? (dir ?? findRunningFederation(RUNS)) : null;
+    const folder = gateways === null ? (federation ?? findRunningFederation(RUNS)) : null;
     if (node?.includes('://') === true)
       return new ModelNodes(where, folder, reader, [{ name: node, types: ['compute'], url: node }]);
     if (gateways !== null) {
@@ -62,7 +62,7 @@ export class ModelNodes {
     const nodes = folder === null ? null : readNodes(folder);
     if (nodes !== null) return new ModelNodes(where, folder, reader, nodes);
     throw new UsageError(
-      `no live federation runs in ${dir ?? `${RUNS}/`}; start one with watershed live <file>, or name a gateway with --gateway`,
+      `no live federation runs in ${federation ?? `${RUNS}/`}; start one with watershed live <file>, or name a gateway with --gateway`,
     );
   }
 

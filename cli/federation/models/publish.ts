@@ -23,9 +23,9 @@ export interface PublishOptions extends EmbeddingOptions {
   readonly purpose: string;
   readonly memory?: number;
   readonly regions?: string[];
-  readonly keptIn?: string[];
+  readonly replicateIn?: string[];
   readonly approvedBy?: string[];
-  readonly point: boolean;
+  readonly promote: boolean;
 }
 
 /** The node that receives the version. */
@@ -33,7 +33,7 @@ interface Target {
   readonly name: string;
   readonly card: NodeCard;
   /** The options that selected the node, for use in suggested commands. */
-  readonly where: { readonly dir?: string; readonly node?: string; readonly key?: string };
+  readonly where: { readonly federation?: string; readonly node?: string; readonly key?: string };
   /** Warns about regions that have no node. */
   check(regions: readonly string[]): Promise<void>;
   /** Connects as the publisher for the duration of `act`. */
@@ -43,7 +43,7 @@ interface Target {
 const MB = 1_000_000;
 
 export async function publishModel(source: string, options: PublishOptions, target: Target): Promise<void> {
-  const { keptIn = [], testLoad } = options;
+  const { replicateIn: keptIn = [], testLoad } = options;
   const places = [...(options.regions ?? []), ...keptIn];
   const nameOf = (repository: string | undefined): string => {
     const name = options.name ?? repository?.toLowerCase();
@@ -92,7 +92,7 @@ async function signAndUpload(
       approvals: options.approvedBy ?? [],
       requiredMemoryBytes: options.memory === undefined ? 2 * packed.sizeBytes : options.memory * MB,
       regions,
-      keptIn: options.keptIn ?? [],
+      keptIn: options.replicateIn ?? [],
     };
     const hashing = new ProgressBar('hashing');
     const uploading = new ProgressBar('uploading');
@@ -101,15 +101,15 @@ async function signAndUpload(
     for (const warning of findWarnings(release.entry, earlier, options.regions !== undefined))
       printError(`warning: ${warning}`);
     await publisher.bring(release, uploading.show).finally(() => uploading.clear());
-    if (options.point) publisher.point(name, release.id, known?.stable ?? null);
-    await publisher.listed(name, release.id, options.point);
+    if (options.promote) publisher.point(name, release.id, known?.stable ?? null);
+    await publisher.listed(name, release.id, options.promote);
     const { version } = release.entry;
     printLine(`${addressOf(name, release.id)} is version ${version}, at ${caller.card.name}`);
-    const { dir, node, key } = target.where;
-    if (!options.point) {
+    const { federation, node, key } = target.where;
+    if (!options.promote) {
       printLine('No node runs it yet. To make it the stable version:');
       return printCommand(['watershed model promote', `${name} ${version}`], {
-        ...targetFlag(dir),
+        ...targetFlag(federation),
         node,
         key,
       });
@@ -119,8 +119,8 @@ async function signAndUpload(
     const who = target.card.isGuarded ? ", one of that node's admins runs" : '';
     printLine(`To run it on a compute node in ${regions.join(', ')}${who}:`);
     const flags = target.card.isGuarded
-      ? { node: 'NODE', ...targetFlag(dir) }
-      : { node: target.name, ...targetFlag(dir) };
+      ? { node: 'NODE', ...targetFlag(federation) }
+      : { node: target.name, ...targetFlag(federation) };
     printCommand(['watershed model pull', name], flags);
   });
 }

@@ -8,9 +8,9 @@ import type { PodLog } from '../../../live/client/pod-log.ts';
 import { readJsonInput } from '../../terminal/files.ts';
 import { EXIT_TEMPORARY_FAILURE, UsageError } from '../../terminal/usage.ts';
 import { explain } from '../../../core/wording/reason.ts';
-import { reasonOfJson } from '../../../core/wording/released.ts';
 import { printJson } from '../../terminal/json.ts';
 import { refreshName } from './library.ts';
+import { reasonOfJson } from '../../../core/wording/reason-shape.ts';
 
 /** Starts the agent described in a file, which refers to pods by the owner's names for them. */
 export async function startAgentFromFile(

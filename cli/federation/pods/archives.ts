@@ -26,14 +26,7 @@ import { printError, counted } from '../../terminal/lines.ts';
 import { checkOutput, writeOutput } from '../../terminal/files.ts';
 import { pathInFolder } from './local-disk.ts';
 import { describeEncryptionAndRetention } from './policy-options.ts';
-import {
-  endProgress,
-  printDetails,
-  saveStream,
-  SHOW_PROGRESS,
-  warnOfLostDetails,
-  warnOfStaleRead,
-} from './transfers.ts';
+import { endProgress, printDetails, saveStream, SHOW_PROGRESS, warnOfStaleRead } from './transfers.ts';
 import { UsageError, USAGE, REFUSED } from '../../terminal/usage.ts';
 import { printJson } from '../../terminal/json.ts';
 import { policyToJson } from './pod-json.ts';
@@ -90,13 +83,13 @@ export async function exportArchive(
   name: string,
   file: string | undefined,
   {
-    form,
+    format: form,
     version = '',
     patterns,
     force,
     allowStale,
   }: {
-    readonly form: RdfFormatName;
+    readonly format: RdfFormatName;
     readonly version?: string;
     readonly patterns: readonly Pattern[];
     readonly force?: boolean;
@@ -164,7 +157,7 @@ export async function importArchive(
     );
     return 0;
   }
-  const { policy, vector, wasThere, isFragile, hasDetails, requestsLeftOut } = imported;
+  const { policy, vector, wasThere, isFragile, requestsLeftOut } = imported;
   const pod = known ?? records.add(name, policy);
   records.update(pod.number, {
     name,
@@ -178,7 +171,6 @@ export async function importArchive(
   for (const line of describeEncryptionAndRetention(policy.terms.policy)) console.log(line);
   if (isFragile)
     console.log('Warning: only one replica exists, because no other available host satisfies the policy.');
-  if (archive.file !== undefined && !wasThere && !hasDetails) warnOfLostDetails();
   if (requestsLeftOut > 0)
     printError(`Omitted ${counted(requestsLeftOut, 'request')} for consent that you have not answered.`);
   return 0;

@@ -18,7 +18,7 @@ const MAX_DAYS = 365_000;
 const VERSION_HELP = 'version to use, by the start of its hash (see `pod history`)';
 
 interface Where extends JsonOption {
-  readonly at?: string;
+  readonly federation?: string;
   readonly owner: string;
 }
 
@@ -54,10 +54,7 @@ function addOffline(pod: CliCommand, usage: string, summary: string, details?: s
 }
 
 function add(pod: CliCommand, usage: string, summary: string, details?: string): CliCommand {
-  return addOffline(pod, usage, summary, details)
-    .renamedOption('--at', gatewaysOption())
-    .gatewayOptions()
-    .idempotent();
+  return addOffline(pod, usage, summary, details).addOption(gatewaysOption()).gatewayOptions().idempotent();
 }
 
 async function run(verb: string, where: Where, ...words: readonly unknown[]): Promise<void> {
@@ -92,10 +89,7 @@ function addDataCommands(pod: CliCommand): void {
     'A file may have up to 1 GiB. Its name, type and date are encrypted for your key. To resume an interrupted upload, repeat the command.',
   )
     .option('--name <name>', "file name to store (default: the file's own)")
-    .renamedOption(
-      '--key',
-      new Option('--idempotency-key <text>', 'writes that repeat this key are applied only once'),
-    )
+    .addOption(new Option('--idempotency-key <text>', 'writes that repeat this key are applied only once'))
     .examples('pod write diary notes.txt')
     .action((name: string, file: string | undefined, options: Where) =>
       run('write', options, name, file, options),
@@ -225,9 +219,8 @@ function addSharingCommands(pod: CliCommand): void {
       run('grant', options, name, reader, options.days ?? 30, options.purpose),
     );
   add(pod, 'unshare <name>', 'Revoke all grants for a pod')
-    .alias('withdraw')
     .examples('pod unshare diary')
-    .action((name: string, where: Where) => run('withdraw', where, name));
+    .action((name: string, where: Where) => run('unshare', where, name));
   add(pod, 'log <name>', 'Show which other users have read a pod')
     .jsonOption()
     .examples('pod log diary')
@@ -241,8 +234,7 @@ function addAgentCommands(pod: CliCommand): void {
     'Start an agent with access to your pods',
     'The file holds the JSON body of POST /v1/agents. A step lists its pods by name, e.g. "pods": ["diary"].',
   )
-    .renamedOption(
-      '--key',
+    .addOption(
       new Option(
         '--idempotency-key <text>',
         'repeating this key at the same gateway does not start a second agent',
@@ -250,7 +242,9 @@ function addAgentCommands(pod: CliCommand): void {
     )
     .idempotent(false)
     .examples('pod agent agent.json')
-    .action((file: string, options: Where & { key?: string }) => run('agent', options, file, options.key));
+    .action((file: string, options: Where & { idempotencyKey?: string }) =>
+      run('agent', options, file, options.idempotencyKey),
+    );
   add(pod, 'agents [agent]', "List your agents, or show one agent's progress")
     .jsonOption()
     .examples('pod agents', 'pod agents "$AGENT_ID"')
@@ -275,8 +269,7 @@ function addArchiveCommands(pod: CliCommand): void {
       'HTTP headers for the server, e.g. "Authorization: Bearer TOKEN"',
     );
   add(pod, 'export <name> [file]', 'Export a pod as a signed ZIP archive')
-    .renamedOption(
-      '--form',
+    .addOption(
       new Option('--format <format>', 'format of RDF resources').choices(FORM_NAMES).default('turtle'),
     )
     .option('--version <hash>', VERSION_HELP)
@@ -311,14 +304,13 @@ function addArchiveCommands(pod: CliCommand): void {
     'Upload an archive to a Solid server',
     'The URL must end with a slash and must not be in use.',
   )
-    .alias('carry')
     .option('--web-id <url>', 'your WebID on that server (required)')
     .option(
       '--reader <id=url...>',
       "map a reader's id to a WebID, so that their grant also applies on the server",
     )
     .examples('pod upload diary.pod.zip "$SOLID_URL/diary/" --web-id "$WEB_ID"')
-    .action((file: string, url: string, options: Where) => run('carry', options, file, url, options));
+    .action((file: string, url: string, options: Where) => run('upload', options, file, url, options));
   addSolid('fetch <url> <file>', 'Download a pod from a Solid server')
     .option('--force', FORCE_HELP)
     .examples('pod fetch "$SOLID_URL/diary/" fetched.pod.zip')
@@ -330,7 +322,7 @@ function addHostCommands(pod: CliCommand): void {
   const addHost = (usage: string, summary: string, details?: string): CliCommand =>
     pod
       .add(usage, summary, details)
-      .renamedOption('--at', federationOption('place', 'folder of a live federation, or the URL of a node'))
+      .addOption(federationOption('place', 'folder of a live federation, or the URL of a node'))
       .gatewayOptions()
       .idempotent();
   addHost('hosts', 'Show which hosts are in quarantine or have an unconfirmed clock')

@@ -20,11 +20,11 @@ import { counted, printError, printLine } from '../../terminal/lines.ts';
 import { UsageError, REFUSED } from '../../terminal/usage.ts';
 import { pathInFolder } from './local-disk.ts';
 import { SeenFiles } from './seen-files.ts';
-import { endProgress, saveStream, SHOW_PROGRESS, warnOfLostDetails, warnOfStaleRead } from './transfers.ts';
+import { endProgress, saveStream, SHOW_PROGRESS, warnOfStaleRead } from './transfers.ts';
 
 export interface WriteOptions {
   readonly owner: string;
-  readonly key?: string;
+  readonly idempotencyKey?: string;
   readonly name?: string;
 }
 
@@ -54,25 +54,32 @@ export async function writePod(
   const source = await (path === undefined ? spoolStream(process.stdin) : openFileSource(path));
   let sha256 = '';
   const onHashed = (hash: string): void => void (sha256 = hash);
-  const { vector, isFragile, primary, hasDetails, isSuperseded } = await owner
-    .upload(pod.policy, source, { context: pod.vector, key: options.key, file, onHashed, ...SHOW_PROGRESS })
+  const { vector, isFragile, primary, isSuperseded } = await owner
+    .upload(pod.policy, source, {
+      context: pod.vector,
+      key: options.idempotencyKey,
+      file,
+      onHashed,
+      ...SHOW_PROGRESS,
+    })
     .finally(() => source.close());
   endProgress();
   if (isSuperseded) {
     const remedy =
-      options.key === undefined ? 'read the pod, then repeat this command' : 'use a new idempotency key';
+      options.idempotencyKey === undefined
+        ? 'read the pod, then repeat this command'
+        : 'use a new idempotency key';
     printError(
       `${name}: this write was applied before, and a later write has replaced it. To store these contents again, ${remedy}.`,
     );
     // With its own key, the caller has asked for at most one write.
-    return options.key === undefined ? REFUSED : 0;
+    return options.idempotencyKey === undefined ? REFUSED : 0;
   }
   records.update(pod.number, { vector: [...vector] });
   await noteSeen(owner, options.owner, path, { ...file, sizeBytes: source.size, sha256 });
   console.log(`${name}: ${counted(source.size, 'byte')} written at ${primary}`);
   if (isFragile)
     console.log('Warning: only one replica exists, because no other available host satisfies the policy.');
-  if (file.name !== undefined && !hasDetails) warnOfLostDetails();
   return 0;
 }
 

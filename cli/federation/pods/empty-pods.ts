@@ -21,14 +21,14 @@ export async function explainEmptyPod(
   name: unknown,
 ): Promise<void> {
   if (!(error instanceof GatewayRefused) || error.code !== 'NO_CAPABLE_NODE') return;
-  if (!['read', 'history', 'log', 'export', 'withdraw'].includes(verb)) return;
+  if (!['read', 'history', 'log', 'export', 'unshare'].includes(verb)) return;
   const pod = records.living(String(name));
   if (pod === undefined) return;
   const places = await placesOf(owner, pod.number);
   checkPodIsKnown(pod, places);
   if (!isUnwritten(places)) return;
   const way =
-    verb === 'withdraw'
+    verb === 'unshare'
       ? '. Existing grants remain valid; write some harmless contents, then run pod unshare again'
       : '';
   error.message = `no pod host has contents of ${pod.name}${way}`;

@@ -60,7 +60,7 @@ export async function deleteAllPods(
   const result = await withBatchProgress((progress) =>
     deleteLibrary(owner, records, { ...listed, pods }, progress),
   );
-  // Since release 0.5.0, scripts can rely on this command's success to mean that no former host has a copy either.
+  // Scripts can rely on this command's success to mean that no former host has a copy either.
   const error = new Error('this host has left the cluster, and may still have copies');
   const unconfirmed = result.formerHosts.map((path) => ({ path, error }));
   return reportDeletion(result, 'pod', options, unconfirmed);

@@ -2,7 +2,7 @@
 import type { Vector } from '../../../core/schema/pod-version.ts';
 import { openRegularFile } from '../../../live/base/file-source.ts';
 import { hasSameContents, type BatchFile, type FileOutcome } from '../../../live/client/file-batch.ts';
-import { checkFile, requireReadable, watchForDamage } from '../../../live/client/file-check.ts';
+import { requireReadable, watchForDamage } from '../../../live/client/file-check.ts';
 import {
   findDownloadGaps,
   groupByPath,
@@ -89,7 +89,7 @@ class FolderDownload {
     requireReadable(pod);
     const { local, exists } = this.target.prepare(path);
     if (exists) {
-      const outcome = await this.compare(await checkFile(this.owner, pod), local);
+      const outcome = await this.compare(pod, local);
       if (outcome !== 'different' || !this.shouldReplace) return outcome;
     }
     return watchForDamage(this.owner, pod.number, transfer, (watched) =>

@@ -18,7 +18,7 @@ import { printJson, type JsonOption } from '../../terminal/json.ts';
 import { requireConfirmation, type YesOption } from '../../terminal/confirm.ts';
 
 export interface HostOptions extends JsonOption, YesOption {
-  readonly at?: string;
+  readonly federation?: string;
   readonly key?: string;
 }
 
@@ -31,9 +31,9 @@ const RUNS = 'runs';
 const HOUR_MS = 3_600_000;
 
 /** Prints each pod host's state and the remedy. Returns 75 if any host is unreachable or waiting. */
-export async function showHosts({ at, key, json }: HostOptions): Promise<number> {
+export async function showHosts({ federation, key, json }: HostOptions): Promise<number> {
   const reader = key === undefined ? null : readIdentity(key);
-  const hosts = await findHosts(at, reader);
+  const hosts = await findHosts(federation, reader);
   const states = await Promise.all(hosts.map((host) => readState(host, reader)));
   if (json)
     printJson({
@@ -107,11 +107,11 @@ async function describeClock(name: string, url: string | null, reader: Identity 
   return `  ${name} ${wallMs ? `shows ${formatClock(wallMs)}` : 'does not report its time'}`;
 }
 
-/** Returns null if the host does not answer. Hosts of earlier releases report no state, and have no quarantine. */
+/** Returns null if the host does not answer.  */
 async function readState({ url }: Host, reader: Identity | null): Promise<PodAbsence | null> {
   try {
     const { self } = (await readFrom(url, '/v1/pod-hosts', reader)) as { self?: PodAbsence };
-    return self ?? { isQuarantined: false, waitingFor: [], unconfirmedMs: 0, wallMs: 0 };
+    return self ?? null;
   } catch (error) {
     if (error instanceof CallFailed) return null;
     throw error;
@@ -122,15 +122,15 @@ async function readState({ url }: Host, reader: Identity | null): Promise<PodAbs
 export async function overrideHosts(
   verb: 'release' | 'confirm-clock',
   names: readonly string[],
-  { at, key, yes }: HostOptions,
+  { federation, key, yes }: HostOptions,
 ): Promise<number> {
   const areFolders = names.every(isNodeFolder);
   const reader = areFolders || key === undefined ? null : readIdentity(key);
-  const known = areFolders ? [] : await findHosts(at, reader);
+  const known = areFolders ? [] : await findHosts(federation, reader);
   const hosts = names.map((name) => {
     if (isNodeFolder(name)) return { name, url: null };
     const host = known.find((one) =>
-      isAddress(at) ? matchesNodeName(one, name) : one.name.normalize() === name.normalize(),
+      isAddress(federation) ? matchesNodeName(one, name) : one.name.normalize() === name.normalize(),
     );
     if (host !== undefined) return host;
     throw new UsageError(
@@ -148,7 +148,7 @@ export async function overrideHosts(
     const done =
       url === null
         ? await new OwnNode(name).ask(POD_OVERRIDE, order, POD_OVERRIDDEN)
-        : await orderAt(url, readIdentity(key ?? (await findOperatorKey(at, url))), order);
+        : await orderAt(url, readIdentity(key ?? (await findOperatorKey(federation, url))), order);
     if (done.release) {
       printLine(`${name}: quarantine released`);
       printError(`Warning: ${explain(because('pods-may-reappear'))}.`);

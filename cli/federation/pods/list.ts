@@ -5,7 +5,7 @@ import { GatewayRefused, type PodOwner } from '../../../live/client/pod-owner.ts
 import type { PodRecords, RecordedPod } from '../../../live/client/pod-records.ts';
 import { gapsToJson } from '../../../live/portability/takeout.ts';
 import { printJson } from '../../terminal/json.ts';
-import { counted, escapeControls, printError, printNote } from '../../terminal/lines.ts';
+import { escapeControls, printError } from '../../terminal/lines.ts';
 import { EXIT_TEMPORARY_FAILURE } from '../../terminal/usage.ts';
 import { dateOf } from './access-log.ts';
 import { describeSize, fetchLibrary } from './library.ts';
@@ -90,11 +90,6 @@ function printRows(owner: PodOwner, rows: readonly Row[], library: Library | nul
   }
   if (library !== null && library.usedBytes > 0)
     console.log(`Used space: ${describeSize(library.usedBytes)}`);
-  const unchecked = rows.filter(({ fileState }) => fileState === 'unchecked').length;
-  if (unchecked > 0)
-    printNote(
-      `the hosts of ${counted(unchecked, 'pod')} need an upgrade to report damage here; see pod where`,
-    );
 }
 
 function printRow(owner: PodOwner, { pod, name, state, fileState, listed }: Row): void {

@@ -21,7 +21,7 @@ import { SeenFiles } from './seen-files.ts';
 import { saveStream } from './transfers.ts';
 
 export interface OwnDataOptions {
-  readonly at?: string;
+  readonly federation?: string;
   readonly owner: string;
   readonly json?: boolean;
 }
@@ -33,7 +33,7 @@ export async function takeOut(
   options: OwnDataOptions,
 ): Promise<number> {
   checkFolder(folder, owner.id);
-  const client = new AccountClient(owner.identity, gatewaysAt(options.at));
+  const client = new AccountClient(owner.identity, gatewaysAt(options.federation));
   // Fail once, and before creating the folder, if no gateway accepts this key.
   await client.read('/v1/pod-hosts');
   const source = { client, owner, folder: options.owner, readAgent: (agent: string) => agents.look(agent) };

@@ -36,7 +36,7 @@ import {
 import { showHistory, showReplicas } from './versions.ts';
 
 interface ExportOptions {
-  readonly form: RdfFormatName;
+  readonly format: RdfFormatName;
   readonly version?: string;
   readonly force?: boolean;
   readonly allowStale?: boolean;
@@ -47,9 +47,9 @@ const DAY_US = 86_400_000_000;
 /** The archive libraries take 0.3 s to load, so only the subcommands that need them import them. */
 const archives = (): Promise<typeof import('./archives.ts')> => import('./archives.ts');
 /** Subcommands that contact no gateway. */
-const OFFLINE_VERBS: readonly string[] = ['key', 'pack', 'show', 'carry', 'fetch'];
+const OFFLINE_VERBS: readonly string[] = ['key', 'pack', 'show', 'upload', 'fetch'];
 /** Subcommands whose first argument names an existing pod. */
-const POD_VERBS = 'write read history where grant withdraw policy log delete certificate export'.split(' ');
+const POD_VERBS = 'write read history where grant unshare policy log delete certificate export'.split(' ');
 /** Subcommands that end with a warning of any block or notice. `list` prints its own. */
 const WARNING_VERBS = 'write read history where policy log export uploadFolder downloadFolder takeout'.split(
   ' ',
@@ -57,16 +57,16 @@ const WARNING_VERBS = 'write read history where policy log export uploadFolder d
 
 export async function runPodVerb(
   verb: string,
-  where: { readonly at?: string; readonly owner: string },
+  where: { readonly federation?: string; readonly owner: string },
   words: readonly unknown[],
 ): Promise<number> {
-  const all = OFFLINE_VERBS.includes(verb) ? [] : gatewaysAt(where.at);
+  const all = OFFLINE_VERBS.includes(verb) ? [] : gatewaysAt(where.federation);
   const identity = identityFor(verb, where.owner);
   const name = String(words[0]);
   const namesPod = POD_VERBS.includes(verb) && !looksLikeGrant(name);
   const pod = namesPod ? new PodRecords(where.owner, new PodOwner(identity, [])).lookUp(name) : undefined;
   const isEnding = verb === 'delete' || verb === 'certificate';
-  const gateways = (pod && (await findGatewaysOf(pod, identity, where.at, isEnding))) ?? all;
+  const gateways = (pod && (await findGatewaysOf(pod, identity, where.federation, isEnding))) ?? all;
   const owner = new PodOwner(identity, gateways);
   const agents = new PodAgents(owner, gateways);
   const records = new PodRecords(where.owner, owner);
@@ -210,7 +210,7 @@ class PodCommands {
     return showLog(this.owner, this.usesOfPods, this.records.find(name).number, json);
   }
 
-  async withdraw(name: string): Promise<number> {
+  async unshare(name: string): Promise<number> {
     await this.owner.withdraw(this.records.find(name).number);
     console.log(`all grants for ${name} are revoked; pod hosts now serve it only to you`);
     return 0;
@@ -272,7 +272,7 @@ class PodCommands {
     return withArchiveFiles(() => packFolder(folder, file, options.force));
   }
 
-  async carry(file: string, url: string, options: SolidOptions): Promise<number> {
+  async upload(file: string, url: string, options: SolidOptions): Promise<number> {
     const { uploadArchive: carryArchive, withArchiveFiles } = await archives();
     return withArchiveFiles(() => carryArchive(this.owner, file, url, options));
   }

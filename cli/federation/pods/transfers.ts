@@ -33,15 +33,7 @@ export function endProgress(): void {
 }
 
 export function warnOfStaleRead(): void {
-  printError(
-    'Warning: this read may lack the latest write. A pod host does not answer, is catching up, or a node runs an earlier release.',
-  );
-}
-
-export function warnOfLostDetails(): void {
-  printError(
-    "Warning: the file's name, type and date were not stored. They need an upgrade of the gateway and the pod hosts.",
-  );
+  printError('Warning: this read may lack the latest write. A pod host does not answer, or is catching up.');
 }
 
 export function printDetails(file: FileDetails | null | undefined, size = ''): void {

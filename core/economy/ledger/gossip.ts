@@ -120,15 +120,11 @@ function sendMissing(
   theirs: ReadonlySet<string>,
 ): void {
   const documents: LedgerDocument[] = [];
-  // Release 0.2.0 never stores accounts from vouchers, so they come last and cannot crowd out other documents.
-  const redeemed: LedgerDocument[] = [];
   for (const part of parts)
     for (const name of own.parts[part]) {
       if (documents.length === MAX_PER_MESSAGE || theirs.has(name)) continue;
-      const document = step.state!.documents.get(name)!;
-      (document.subscription?.redemption ? redeemed : documents).push(document);
+      documents.push(step.state!.documents.get(name)!);
     }
-  documents.push(...redeemed.slice(0, MAX_PER_MESSAGE - documents.length));
   if (documents.length > 0) step.send(LEDGER_GOSSIP, to, { documents, isNews: false });
 }
 

@@ -33,7 +33,8 @@ function latestPeriodEndUs(parameters: Parameters, wallUs: number): number {
 
 /**
  * Returns the other cluster's arrears, or null. Service that the other cluster has not acknowledged also counts,
- * because otherwise a cluster that signs no statements would be served for free indefinitely.
+ * because otherwise a cluster that signs no statements would be served for free indefinitely. It falls due only while
+ * the clusters are in contact, because they cannot sign a statement while their peering waits for an upgrade (R5.2-6).
  */
 export function findArrears(
   held: AccountState,
@@ -55,7 +56,8 @@ export function findArrears(
   for (const entry of unsettledOf(held).entries.values()) {
     if (entry.isLeft !== isLeft) continue;
     served += entry.micros;
-    owed.push({ endUs: latestPeriodEndUs(parameters, entry.wallUs), micros: entry.micros });
+    const endUs = latestPeriodEndUs(parameters, entry.wallUs);
+    if (endUs + parameters.debtDueUs <= held.contactWallUs) owed.push({ endUs, micros: entry.micros });
   }
   return arrearsOf(owed, served, account.currency, parameters, wallUs);
 }

@@ -90,6 +90,8 @@ export function openAccount(step: SettlementStep, account: Account): AccountStat
     refused: '',
     writing: 0,
     idleWallUs: now.wallUs,
+    contactRounds: 0,
+    contactWallUs: 0,
     arrears: null,
     isLimited: false,
     notice: null,

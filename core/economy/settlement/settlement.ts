@@ -70,6 +70,7 @@ import {
 } from './state.ts';
 import { dropIncomplete } from './statements.ts';
 import { because } from '../../wording/reason.ts';
+import { isSessionLive } from '../../peering/sessions.ts';
 
 /** Polling interval while work is pending. ROUND_US is the anti-entropy interval. */
 const STEP_US = SECOND_US;
@@ -318,9 +319,21 @@ function limitOf(step: SettlementStep, held: AccountState): number {
   return NEVER_US;
 }
 
+/** The first round in contact does not count, so that the clusters can settle what accrued before this bridge started. */
+function noteContact({ node, now }: SettlementStep, held: AccountState): void {
+  const { left, right } = held.account;
+  const isInContact = node.bridge!.sessions.sessions.some(
+    (session) => [left, right].includes(session.genesis) && isSessionLive(node, session, now),
+  );
+  if (!isInContact) return;
+  if (held.contactRounds > 0) held.contactWallUs = now.wallUs;
+  held.contactRounds++;
+}
+
 function syncWithBridges(step: SettlementStep, held: AccountState): void {
   const { node } = step;
   const { own } = node.bridge!.agreements;
+  noteContact(step, held);
   updateArrears(step, held);
   const others = rankBridges(step, held.account, own).filter((bridge) => bridge !== node.self);
   for (const to of sampleSlice(node.random, others, 1)) {

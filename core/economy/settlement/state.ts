@@ -99,6 +99,9 @@ const accountStateShape = record({
   writing: integer,
   /** Wall time up to which the node found nothing to settle. Initially the time at which it opened the account. */
   idleWallUs: integer,
+  /** The rounds since this bridge started in which it had a session with the other cluster, and the time of the latest. */
+  contactRounds: integer,
+  contactWallUs: integer,
   /** `arrears` is the other cluster's overdue debt; `notice` is ours. If `isLimited`, it gets only lifeline requests. */
   arrears: optional(arrearsShape),
   isLimited: flag,

@@ -1,16 +1,6 @@
 import type { Envelope } from '../../kernel/envelope.ts';
 import type { Peer } from '../../kernel/peers.ts';
-import {
-  flag,
-  integer,
-  list,
-  optional,
-  peer,
-  record,
-  shared,
-  trailingField,
-  type Of,
-} from '../../kernel/shape.ts';
+import { flag, integer, list, optional, peer, record, shared, type Of } from '../../kernel/shape.ts';
 import { kindOf } from '../../schema/kinds.ts';
 import { findBillingGap } from './completeness.ts';
 import { isOperator } from '../ledger/accounts.ts';
@@ -40,8 +30,6 @@ export const usesQueryShape = record({
   /** Null selects every subscriber that the caller may read. */
   subscriber: optional(peer),
   after: optional(cursorShape),
-  /** Asks for `isIncomplete`. Callers of releases up to 0.3.0 could not decode a page with that field. */
-  wantsCompleteness: trailingField(flag),
 });
 export type UsesQuery = Readonly<Of<typeof usesQueryShape>>;
 export const usesPageShape = record({
@@ -50,8 +38,8 @@ export const usesPageShape = record({
   next: optional(cursorShape),
   /** The two gateways that store the subscriber's usage records. They may have records that this node lacks. */
   keepers: list(peer, 2),
-  /** True if this node does not keep the account or has not caught up (R2-12). Null unless the caller asked. */
-  isIncomplete: trailingField(flag),
+  /** True if this node does not keep the account or has not caught up (R2-12). */
+  isIncomplete: flag,
 });
 export type UsesPage = Readonly<Of<typeof usesPageShape>>;
 
@@ -60,7 +48,6 @@ type Caller = Pick<Envelope, 'from' | 'origin'>;
 export function pageFrom(step: UsageStep, query: UsesQuery, caller: Caller): UsesPage {
   const { node, now } = step;
   const page = listPage(step, query, caller);
-  if (query.wantsCompleteness !== true) return { ...page, isIncomplete: null };
   return { ...page, isIncomplete: !page.keepers.includes(node.self) || findBillingGap(node, now) !== null };
 }
 

@@ -186,8 +186,7 @@ export function hasDiscarded(keeper: ArchiveContext, other: Archive): boolean {
  * Safety: an operator changes its choice by signing a second entry, which withdraws nothing. A chosen entry therefore
  * stays chosen, in whatever order the signatures arrive. Two entries are chosen only if every resolver signs both, so
  * one operator who keeps its choice ensures agreement. Otherwise each node keeps the entry that it has appended, and
- * anti-entropy reports the conflict on both sides (../log-health.ts). A node up to 0.5.0 stores one signature per
- * operator. It applies the same rule to that subset, so it picks a chosen entry or keeps reporting the fork.
+ * anti-entropy reports the conflict on both sides (../log-health.ts).
  */
 function findChosen(
   { archive, pure }: ArchiveContext,

@@ -9,7 +9,7 @@ import type { Freshness } from '../base/request-state.ts';
 import { hasDamagedChunk } from '../base/staging.ts';
 import type { PodEntry } from '../base/state.ts';
 
-/** The limit for all versions in one message, which is the largest pod of releases up to 0.3.0. */
+/** The limit for all versions in one message. */
 export const MAX_CARRIED_BYTES = 4 * CHUNK_BYTES;
 
 const DAMAGED = podError(NOT_READY, because('replica-damaged'));
@@ -85,7 +85,7 @@ export function setKeylessAside(
   const versions = found.copy.versions.filter((version) => !keyless.includes(version));
   const copy = { ...found.copy, versions };
   if (options) return { ...found, copy, listed: [...(found.listed ?? []), ...keyless] };
-  // Models and old clients cannot be told of the omission, so an owner's next write must not cover such a version.
+  // A reader that asked for no list, such as a model, cannot be told of the omission, so an owner's next write must not cover such a version.
   const isCovered = ({ dot }: Version): boolean => versions.some((one) => isSeen([one.dot], dot));
   return versions.length === 0 || (isOwner && keyless.some(isCovered)) ? found : { ...found, copy };
 }

@@ -44,7 +44,6 @@ export function findLegalHoldError({ terms }: PodPolicy, entry: PodEntry | undef
 const LIMIT_REASONS = {
   living: { full: 'pod-limit', share: 'owner-pod-share' },
   deleted: { full: 'tombstone-limit', share: 'owner-tombstone-share' },
-  both: { full: 'pod-limit-until-upgrade', share: 'pod-limit-until-upgrade' },
 } as const;
 
 /**

@@ -20,7 +20,7 @@ export function contentsFingerprintOf(node: Node, copy: PodCopy | null): string 
   return hashDocument(node.pure, contentsShape, { versions });
 }
 
-/** Returns a replica without its files' details, for readers other than the owner and clients up to release 0.3.0. */
+/** Returns a replica without its files' details, for readers other than the owner and those that asked for no list. */
 export function withoutDetails(copy: PodCopy): PodCopy {
   if (copy.versions.every(({ details }) => !details)) return copy;
   return { ...copy, versions: copy.versions.map((version) => ({ ...version, details: null })) };

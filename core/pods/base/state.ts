@@ -23,7 +23,6 @@ import { compilePolicy, type PlaceRule } from '../../schema/location-policy.ts';
 import { podId } from '../../schema/pod-terms.ts';
 import { MAX_SEEDS } from '../../schema/admission-documents.ts';
 import {
-  hostReleasesShape,
   MAX_KNOWN_HOSTS,
   MAX_USE_COUNTERS,
   podCopyShape,
@@ -110,7 +109,7 @@ const podEntryShape = record({
   copy: optional(shared(podCopyShape)),
   wanted: optional(shared(podCopyShape)),
   writing: optional(shared(podCopyShape)),
-  /** The version of the policy in the replica's record, on disk and in the write in progress. Releases up to 0.4.0 stored none. */
+  /** The version of the policy in the replica's record, on disk and in the write in progress. 0 if the record has none. */
   storedPolicyVersion: integer,
   flyingPolicyVersion: integer,
   corruption: upTo(CORRUPT_WRITING),
@@ -251,9 +250,6 @@ export const podHostShape = record({
   recordsByOwner: table(peer, integer),
   tombstonesByOwner: table(peer, integer),
   tombstones: integer,
-  /** Stored together with `circle`; see releases.ts. */
-  releases: shared(hostReleasesShape),
-  haveReleasesChanged: flag,
   pulls: table(podId, pullShape),
   nextPullUs: integer,
   /** Bytes that were pulled and are not on disk yet. */
@@ -301,8 +297,6 @@ export function createPodHost(node: Pick<Node, 'self'>): PodHost {
     recordsByOwner: new Map(),
     tombstonesByOwner: new Map(),
     tombstones: 0,
-    releases: [],
-    haveReleasesChanged: false,
     pulls: new Map(),
     nextPullUs: NEVER_US,
     unstoredBytes: 0,

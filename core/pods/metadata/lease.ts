@@ -14,7 +14,6 @@ import { isEmptyLog } from '../../consent/consent-log.ts';
 import { countOffers, OFFERS_PER_LEASE } from '../base/pacing.ts';
 import { hasUnconfirmedClock, onPeerClock } from './absence.ts';
 import { learnMetadata } from './metadata.ts';
-import { learnReleases, upgradedHostsOf } from './releases.ts';
 import { isRemovedHost } from './removals.ts';
 import {
   FEW_METADATA,
@@ -159,7 +158,7 @@ function askLease(step: Step, peerHosts: PeerHosts, peer: Peer, wantsMetadata: b
   const own = wantsMetadata ? node.pods!.majority : null;
   const majority = own && { known: own.heard.get(peer)?.checksum ?? '', hasNews: own.hasNews };
   const { region } = node.config.manifest;
-  const body: Lease = { boot, seen, wantsLaws: wantsMetadata, region, wantsClock, removed: null, majority };
+  const body: Lease = { boot, seen, wantsLaws: wantsMetadata, region, wantsClock, majority };
   peerHost.askedN = send(step, LEASE, peer, body);
 }
 
@@ -206,7 +205,6 @@ export function onLease(step: Step, pods: PodHost, envelope: Envelope<typeof LEA
 
   const wantsClock = envelope.body.wantsClock === true;
   const storage = node.config.manifest.podStorage!;
-  const upgraded = boot === node.bootCount ? [] : upgradedHostsOf(pods);
   const body: Leased = {
     boot: node.bootCount,
     seen: isAll ? pods.lawSeq : page[page.length - 1].lawSeq,
@@ -221,12 +219,10 @@ export function onLease(step: Step, pods: PodHost, envelope: Envelope<typeof LEA
     isLeaving: isDeparting(node),
     isQuarantined: pods.isQuarantined ? true : null,
     clock: wantsClock ? { wallUs: now.wallUs, isUnconfirmed: hasUnconfirmedClock(pods) } : null,
-    removed: null,
     removedWallUs: pods.removals?.ownWallUs || null,
     inventorySeq: pods.inventorySeq,
     majority: wantsMetadataList ? reportOf(pods.majority, majority?.known) : null,
     voidedWallUs: node.config.voidedWallUs ?? null,
-    upgraded: wantsMetadataList ? upgraded : null,
   };
   reply(step, envelope, LEASED, body);
   if (wantsMetadataList && majority?.hasNews === true) askLease(step, pods.peerHosts, envelope.from, true);
@@ -321,7 +317,6 @@ export function onLeased(step: Step, pods: PodHost, envelope: Envelope<typeof LE
     return;
   }
   const { boot, seen, isComplete, laws: metadataList, clock, majority = null } = envelope.body;
-  learnReleases(node, pods, envelope.from, envelope.body.upgraded ?? null);
   if (majority === null || !acceptReport(node, pods, envelope.from, majority)) return;
   if (!node.hooks.learnVoiding(step, envelope.body.voidedWallUs)) return;
   if (clock !== null) onPeerClock(step, pods, envelope.from, clock);

@@ -41,7 +41,6 @@ export const BILLING = {
   'order-omits-hold': 'the pod is under a legal hold, and the order does not override it',
   'pod-not-ordered': 'the notice or the order does not cover this pod',
   'erase-operator-only': 'only an operator in office may request an erasure, and only at a pod host',
-  'erasure-needs-upgrade': 'a pod host runs release 0.4.0 or earlier; upgrade it first',
   'erasure-unconfirmed':
     'no majority of pod hosts has agreed to the erasure yet; check that they are running',
   'lifeline-too-small': (lifelineRequests: number) =>

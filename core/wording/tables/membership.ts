@@ -25,8 +25,6 @@ export const MEMBERSHIP = {
   leaving: 'the node is leaving its cluster',
   'unmoved-pods': (count: number) =>
     `pod replicas (${count}): they need another pod host with free space, in a region and at a trust level that their policies allow`,
-  'unverifiable-pods': (count: number) =>
-    `pod replicas (${count}): a pod host of release 0.3.0 or earlier cannot verify its replicas, so upgrade it first`,
   'damaged-pods': (count: number) =>
     `pod replicas (${count}): they are damaged here and no other host has them, so restore a backup or have their owners overwrite or delete them`,
   'pods-await-host': (count: number) =>

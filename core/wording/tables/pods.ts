@@ -70,8 +70,6 @@ export const PODS = {
     'you have reached your share of the limit on deleted pods; ask an operator to raise maxTombstones',
   'tombstone-limit':
     'the cluster has reached its limit on deleted pods; ask an operator to raise maxTombstones',
-  'pod-limit-until-upgrade':
-    'the pod limit of release 0.5.0, which counts deleted pods too, leaves you no room; ask an operator to upgrade and start every pod host',
   'concurrent-version-limit': 'there are too many concurrent versions: read and overwrite them',
   'writer-limit': 'too many different hosts have accepted writes to the pod',
   'delete-owner-only': 'only the owner can delete a pod',
@@ -112,9 +110,7 @@ export const PODS = {
     'an earlier attempt stored this write with an encryption key that is now missing; use a new idempotency key',
   'version-overwritten': 'the version was overwritten during the download; read the pod again',
   'version-too-large': (bytes: number) =>
-    `the pod has ${bytes} bytes, which is too large for inference and for clients of release 0.3.0 or earlier`,
-  'chunks-need-upgrade':
-    'a pod host runs release 0.3.0 or earlier; large files work once all pod hosts are upgraded',
+    `the pod has ${bytes} bytes, which is too large for inference or for one reply`,
   'pod-chunk-limit': (chunks: number) => `a pod may have ${chunks} chunks`,
   'replica-of-deleted-pod': 'the pod was deleted or has expired',
   'replica-quarantine': 'this host is in quarantine',

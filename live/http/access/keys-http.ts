@@ -39,8 +39,7 @@ const MAX_HORIZON_WAIT_MS = 1_000;
 export interface KeysResponse {
   readonly cluster: string;
   readonly region: string;
-  /** Absent in version 0.2.0. */
-  readonly defaultRegions?: readonly string[];
+  readonly defaultRegions: readonly string[];
   readonly genesis: string;
   readonly wallMs: number;
   /** The caller's keys, oldest first. */

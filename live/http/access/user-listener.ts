@@ -1,6 +1,6 @@
 /**
  * The user port: the listener for people and operators. It serves the node's routes behind the guard. Under
- * `watershed live` it is anonymous, and also accepts the WebSockets of earlier clients.
+ * `watershed live` it is anonymous.
  */
 import { once } from 'node:events';
 import {
@@ -19,7 +19,6 @@ import { closeIfIdle, type LiveNode } from '../../node/live-node.ts';
 import { usersSchema, type UsersConfig } from '../../node/users-config.ts';
 import { covers, loadCertificate, type UserCertificate } from './user-certificate.ts';
 import { MAX_BODY_MS, requireProgress, requireReading } from './slow-bodies.ts';
-import { ClientSockets } from '../../net/client-sockets.ts';
 import { formatGatewayInvitation } from '../../base/gateway-invitation.ts';
 import { hashCertificate } from '../../base/http-client.ts';
 
@@ -110,7 +109,6 @@ export class UserListener {
       certificate === null
         ? createHttpServer(serve)
         : createHttpsServer({ ...certificate.pem, handshakeTimeout: HANDSHAKE_MS }, serve);
-    if (this.isAnonymous) live.sockets = new ClientSockets(this.server, this.site, live.transport, live.ids);
     // The anonymous port serves only local clients, without a proxy.
     if (!this.isAnonymous) this.server.keepAliveTimeout = KEEP_ALIVE_MS;
     this.server.requestTimeout = MAX_BODY_MS;

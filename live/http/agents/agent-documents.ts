@@ -35,8 +35,8 @@ const MAX_PURPOSE_BYTES = 128;
 export interface SignedPlan {
   readonly plan: Plan;
   readonly texts: readonly string[];
-  /** 16 bytes in hexadecimal that are hashed with each text. Clients of version 0.1.0 send none, and hash the bare texts. */
-  readonly salt?: string;
+  /** 16 bytes in hexadecimal that are hashed with each text. */
+  readonly salt: string;
 }
 
 /**
@@ -85,10 +85,8 @@ function planOf(owner: Peer, asked: AgentRequest, beginByWallUs: number, salt: s
 }
 
 /** Returns the bytes that are hashed when a plan refers to a text. */
-export function contentOf(text: string, salt: string | undefined): Buffer {
-  return salt === undefined
-    ? Buffer.from(text)
-    : encodeTask({ kind: 'text', text }, Buffer.from(salt, 'hex'));
+export function contentOf(text: string, salt: string): Buffer {
+  return encodeTask({ kind: 'text', text }, Buffer.from(salt, 'hex'));
 }
 
 export function refOf(bytes: Uint8Array): Ref {

@@ -35,7 +35,6 @@ import type { LiveNode } from '../../node/live-node.ts';
 import type { PodRequests } from '../pods/pod-requests.ts';
 import type { SignedCall } from '../access/authenticator.ts';
 import { because, type Reason } from '../../../core/wording/reason.ts';
-import { upgradeReason } from '../../../core/wording/released.ts';
 
 /** Timeout for checking a pod's consent log before an agent starts. */
 const LOOK_MS = 2_000;
@@ -82,7 +81,7 @@ export class SignedAgents {
     const { texts, salt } = fields;
     if (!Array.isArray(texts) || !texts.every((text) => typeof text === 'string'))
       throw new JsonError('texts: a list of the texts that the plan names by their hashes is expected');
-    if (salt !== undefined && (typeof salt !== 'string' || !/^[0-9a-f]{32}$/.test(salt)))
+    if (typeof salt !== 'string' || !/^[0-9a-f]{32}$/.test(salt))
       throw new JsonError('salt: 32 hexadecimal digits are expected');
     const contents = (texts as string[]).map((text) => contentOf(text, salt));
     const brought = contents.map(refOf);
@@ -90,11 +89,6 @@ export class SignedAgents {
       keyId === 0 && brought.some((ref) => ref.hash === hash && ref.sizeBytes === sizeBytes);
     const needed = [plan.plan.proposal, ...plan.plan.steps.flatMap(({ prompt }) => prompt ?? [])];
     if (!needed.every(isBrought)) throw new JsonError('texts: a text that the plan refers to is missing');
-    // Only clients of 0.1.0 send no salt. The owner signed the budget, so the gateway cannot raise it.
-    if (salt === undefined && lacksBudgetForPods(plan))
-      throw new JsonError(
-        'budgetTokens: pods count towards the budget, but this one covers only the texts. Upgrade your client, or set a larger budgetTokens',
-      );
     return { plan, contents };
   }
 
@@ -134,7 +128,7 @@ export class SignedAgents {
         return shut === null ? null : refuse(code, shut);
       }
       // Nothing has been started yet, so the outcome is definite.
-      return refuse(code === UNKNOWN_OUTCOME ? NOT_READY : code, upgradeReason(detail), retryAfterUs);
+      return refuse(code === UNKNOWN_OUTCOME ? NOT_READY : code, detail, retryAfterUs);
     }
     const { book: consentLog, hasSealed } = expectBody(outcome, POD_CONSENTED);
     const shut = this.findMissingConsent(person, pod, consentLog);
@@ -159,10 +153,4 @@ export class SignedAgents {
       verdict.reason,
     );
   }
-}
-
-/** Recognises the default budget of a 0.1.0 client, which is exactly the token count of the steps' texts. */
-function lacksBudgetForPods({ plan: { steps, budgetTokens } }: Plan): boolean {
-  const textTokens = steps.reduce((sum, { contextTokens }) => sum + contextTokens, 0);
-  return budgetTokens === textTokens && steps.some(({ prompt, pods }) => prompt !== null && pods.length > 0);
 }

@@ -14,9 +14,13 @@ import {
 } from '../../../core/schema/outcomes.ts';
 import { KeyReused } from './idempotency-keys.ts';
 import type { LiveNode } from '../../node/live-node.ts';
-import { because, reasonField, type Reason, type CodedReason } from '../../../core/wording/reason.ts';
-import { explainInReply } from '../../../core/wording/reason-shape.ts';
-import { upgradeReason } from '../../../core/wording/released.ts';
+import {
+  because,
+  reasonField,
+  type Reason,
+  type CodedReason,
+  explain,
+} from '../../../core/wording/reason.ts';
 
 export const STATUS: Readonly<Record<ErrorName, number>> = {
   OK: 200,
@@ -71,9 +75,8 @@ export function describeRefusal(
 }
 
 /** Returns the JSON fields of a reason: `detail` in English, and `reason` if it has a code. */
-export function describeReason(received: Reason): { readonly detail: string; readonly reason?: CodedReason } {
-  const reason = upgradeReason(received);
-  return { detail: explainInReply(reason), ...reasonField(reason) };
+export function describeReason(reason: Reason): { readonly detail: string; readonly reason?: CodedReason } {
+  return { detail: explain(reason), ...reasonField(reason) };
 }
 
 /** The core's detail comes from the last node that it asked, which may be a bridge that found no offer at all. */
@@ -90,7 +93,7 @@ export function sendError(response: Response, status: number, code: string, deta
     definite: true,
     retryable: false,
     retryAfterMs: 0,
-    detail: explainInReply(detail),
+    detail: explain(detail),
     ...reasonField(detail),
     struck: [],
   });

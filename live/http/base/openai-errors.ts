@@ -8,7 +8,6 @@ import {
   REJECTION_REASONS,
   type ErrorName,
 } from '../../../core/schema/outcomes.ts';
-import { NOT_TEXT } from '../../devices/payloads.ts';
 import type { RequestOutcome } from '../inference/gateway-user.ts';
 import { STATUS } from './http-replies.ts';
 import {
@@ -19,7 +18,6 @@ import {
   type CodedReason,
   type ReasonCode,
 } from '../../../core/wording/reason.ts';
-import { upgradeReason } from '../../../core/wording/released.ts';
 
 export class ApiError extends Error {
   override readonly name = 'ApiError';
@@ -75,13 +73,9 @@ export function sendApiError(response: Response, error: ApiError): void {
   response.status(error.status).json(error);
 }
 
-const OLD_NODE =
-  'The compute node runs version 0.2.0, which supports no images, reasoning, logprobs, truncation or extra sampling fields. Remove them, or ask its operator to upgrade.';
-
 /** Translates a request that ended without an answer. */
 export function errorOfOutcome(ending: RequestOutcome, hasStreamed: boolean): ApiError {
-  const reason = upgradeReason(ending.refused?.detail ?? '');
-  if (explain(reason).includes(NOT_TEXT)) return new ApiError(400, 'unsupported_parameter', OLD_NODE);
+  const reason = ending.refused?.detail ?? '';
   return Object.assign(errorOf(ending, reason, hasStreamed), reasonField(reason));
 }
 

@@ -15,11 +15,10 @@ import { MAX_CARRIED_BYTES } from '../../../core/pods/access/contents.ts';
 import type { LiveNode, SignedClients } from '../../node/live-node.ts';
 import { readDocument, sendRequestError, type Authenticator } from '../access/authenticator.ts';
 import { sendError } from '../base/http-replies.ts';
-import { tariffsOf } from '../../../core/economy/ledger/accounts.ts';
-import { findCancelledTariff } from '../../../core/economy/ledger/validation.ts';
-import type { Node } from '../../../core/node/node-state.ts';
-import { explain, type Reason } from '../../../core/wording/reason.ts';
 import { POD_ERASE } from '../../../core/economy/erasure/erasure.ts';
+import { findCallerMismatch, PROTOCOL_HEADER } from '../../base/protocol.ts';
+import { upgradeRequired } from '../access/protocol-check.ts';
+import { sendDenied } from '../access/denied.ts';
 
 /** Message kinds that clients may send. The core authorises each by its signatures or by the sender's role. */
 const CLIENT_KINDS: ReadonlySet<number> = new Set([
@@ -68,6 +67,9 @@ class EnvelopeCalls implements SignedClients {
 
   async serve(request: Request, response: Response): Promise<void> {
     const { driver, ids, transport } = this.live;
+    // Envelopes change with the protocol, so every caller of this route must name its number.
+    const mismatch = findCallerMismatch(request.get(PROTOCOL_HEADER));
+    if (mismatch !== null) return sendDenied(request, response, upgradeRequired(mismatch));
     const call = this.authenticator.admitPerson(request, response);
     if (call === null) return;
     const mayUpload = isPublisher(driver.node.config, call.person);
@@ -80,8 +82,6 @@ class EnvelopeCalls implements SignedClients {
     const { kind } = envelope;
     if (!CLIENT_KINDS.has(kind) || (kind === kinds.MODEL_STOCK && !mayUpload))
       return sendError(response, 403, 'NOT_ADMITTED', `this key may not send ${nameOfKind(kind)}`);
-    const conflict = findCharterConflict(driver.node, envelope);
-    if (conflict !== null) return sendError(response, 409, 'BAD_REQUEST', explain(conflict));
     const lack = await transport.carrier.unpack(envelope, read.contents);
     if (lack !== null) throw new JsonError(`frame: ${lack.reason}`);
     // This node assigns the request number, because two programs may sign with the same key.
@@ -118,11 +118,4 @@ class EnvelopeCalls implements SignedClients {
     if (call !== undefined)
       sendError(call.response, 504, 'UNKNOWN_OUTCOME', 'the node did not reply in time');
   }
-}
-
-/** The clients of earlier releases do not check whether a first charter would cancel a tariff. */
-function findCharterConflict(node: Node, { kind, body }: Envelope): Reason | null {
-  if (kind !== GOVERNANCE_SUBMIT || node.config.decided) return null;
-  const charter = body.documents.find((one) => one.charter !== null)?.charter;
-  return charter ? findCancelledTariff(tariffsOf(node), charter.wallUs, Date.now() * 1_000) : null;
 }

@@ -25,11 +25,7 @@ export function memberUrlOf({ config, driver: { node }, ids }: LiveNode, peer: P
 }
 
 export function routeMembers(app: Express, live: LiveNode): void {
-  // `hasMeasures` tells operators' commands that this node enforces locks and blocks, and counts refunds.
-  app.get(
-    '/v1/members',
-    (_request, response) => void response.json({ members: listMembers(live), hasMeasures: true }),
-  );
+  app.get('/v1/members', (_request, response) => void response.json({ members: listMembers(live) }));
   const agents = new Map<string, PeerAgent>();
   app.all('/v1/members/:id/*path', (request, response) => relay(live, agents, request, response));
 }

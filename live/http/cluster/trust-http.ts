@@ -6,7 +6,6 @@ import { rulingShape } from '../../../core/rulings/ruling.ts';
 import { attestationShape } from '../../../core/schema/manifest.ts';
 import { isAttestor, isAuditor, isPublisher } from '../../../core/trust/authority.ts';
 import { toJson } from '../../base/json-shape.ts';
-import { listOutdatedMembers } from '../../node/outdated-members.ts';
 import type { LiveNode } from '../../node/live-node.ts';
 import type { Authenticator } from '../access/authenticator.ts';
 import { sendError } from '../base/http-replies.ts';
@@ -22,8 +21,8 @@ export interface NodeTrustReport {
   readonly types: readonly string[];
   /** The signed rulings on the node, including those of former attestors. */
   readonly rulings: readonly unknown[];
-  /** The signed attestations of the node's admission, which are known even while it is down. Absent before 0.4.0. */
-  readonly admittedWith?: readonly unknown[];
+  /** The signed attestations of the node's admission, which are known even while it is down. */
+  readonly admittedWith: readonly unknown[];
   /** The node's directory entry. Null unless the responder is an index node that has one. */
   readonly listed: {
     readonly level: number;
@@ -42,21 +41,16 @@ export interface TrustReport {
   readonly attestors: readonly string[];
   readonly publishers: readonly string[];
   readonly nodes: readonly NodeTrustReport[];
-  /** The members that would ignore an operator's repeated removal. Absent up to 0.4.0, whose nodes all do. */
-  readonly ignoringRepeatedRemovals?: readonly string[];
-  /** The effects of removing the nodes in `?without=ID,ID`. Absent without that parameter, and before 0.6.0. */
+  /** The effects of removing the nodes in `?without=ID,ID`. Absent without that parameter. */
   readonly removal?: RemovalEffects;
-  /** The clusters with which this cluster has a peering. Absent before 0.6.0. */
-  readonly peered?: readonly string[];
-  /** Absent in version 0.2.0. */
-  readonly auditing?: {
+  /** The clusters with which this cluster has a peering. */
+  readonly peered: readonly string[];
+  readonly auditing: {
     readonly auditors: readonly string[];
     /** Null unless the cluster requires audits. */
     readonly requiredSinceWallUs: number | null;
     readonly auditUs: number;
     readonly auditPledgePpm: number;
-    /** Always empty. Clients up to release 0.5.0 require it. */
-    readonly legacyMembers: readonly string[];
   };
 }
 
@@ -98,14 +92,12 @@ function describeTrust(live: LiveNode): TrustReport {
     attestors: idsOf(attestors.filter((key) => isAttestor(config, key))),
     publishers: idsOf(publishers.filter((key) => isPublisher(config, key))),
     nodes: [...peers].map((peer) => describeNode(live, peer, members.get(peer) ?? [])),
-    ignoringRepeatedRemovals: listOutdatedMembers(live),
     peered: peeredClustersOf(live),
     auditing: {
       auditors: idsOf([...(decided?.auditors?.keys() ?? [])].filter((key) => isAuditor(config, key))),
       requiredSinceWallUs: decided?.auditsSinceWallUs ?? null,
       auditUs: config.parameters.auditUs,
       auditPledgePpm: config.parameters.auditPledgePpm,
-      legacyMembers: [],
     },
   };
 }

@@ -45,12 +45,8 @@ export interface VoucherGateway {
   readonly wallMs: number;
   /** The user port's URL, or its gateway invitation if its certificate is self-signed. Null for a relayed request. */
   readonly address: string | null;
-  /** Set if the certificate is not valid for `address`. Absent before release 0.6.0. */
-  readonly addressWarning?: string | null;
-  /** Always empty. Clients up to release 0.5.0 require it. */
-  readonly legacyMembers: readonly string[];
-  /** Missing in release 0.3.0, which stores a withdrawal but still redeems the voucher. */
-  readonly honoursWithdrawals?: true;
+  /** Set if the certificate is not valid for `address`. */
+  readonly addressWarning: string | null;
 }
 
 export function routeVouchers(
@@ -72,8 +68,6 @@ export function routeVouchers(
       wallMs: Date.now(),
       address: userPortOf(request)?.invitation ?? null,
       addressWarning: userPortOf(request)?.addressWarning ?? null,
-      legacyMembers: [],
-      honoursWithdrawals: true,
     } satisfies VoucherGateway);
   });
 

@@ -41,6 +41,6 @@ export interface ListedModel {
 
 export interface ModelListing {
   readonly models: readonly ListedModel[];
-  /** Present with `?routes=true`, from release 0.5.0. */
+  /** Present with `?routes=true`. */
   readonly routes?: readonly ListedRoute[];
 }

@@ -6,7 +6,7 @@ import { limitClockFaults } from '../../generators/independent.ts';
 import { byTime, underSchedule, type Storm as GeneratedStorm } from '../../generators/fault-schedule.ts';
 import type { ResolvedFault } from '../../scenario/faults/resolved-faults.ts';
 import type { ResolvedScenario } from '../../scenario/resolved.ts';
-import { upgradeScenario } from '../../scenario/upgrade.ts';
+import { upgradeScenario } from '../../../migrations/results/scenarios.ts';
 
 /** A fault schedule, with the workload and settings that go with it. It is plain JSON. Run it with `applyStorm`. */
 export interface Storm extends GeneratedStorm {

@@ -4,7 +4,7 @@ import { namedBounds, withoutSwarm } from '../../generators/base/bounds.ts';
 import { DRAWN_KINDS, schedulesOver, swarmOf } from '../../generators/independent.ts';
 import { drawFaultSchedule, type FaultKind } from '../../generators/fault-schedule.ts';
 import type { ResolvedScenario, ResolvedSwarm } from '../../scenario/resolved.ts';
-import { upgradeScenario } from '../../scenario/upgrade.ts';
+import { upgradeScenario } from '../../../migrations/results/scenarios.ts';
 import { smallerSchedules } from '../shrinking/smaller-schedules.ts';
 import type { Storm } from './apply-schedule.ts';
 

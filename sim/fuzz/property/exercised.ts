@@ -1,7 +1,6 @@
 /** Counts what the runs of a property test exercised, so that a test cannot pass without having seen anything. */
 import { findBeyondModel } from '../../checks/beyond-model.ts';
 import type { RunView } from '../../extensions/run-view.ts';
-import { resolveAlias } from '../../invariants/aliases.ts';
 import type { Simulation } from '../../run/simulate.ts';
 import type { ResolvedScenario } from '../../scenario/resolved.ts';
 
@@ -98,7 +97,7 @@ export class ExerciseCounter {
       );
     if (Object.keys(this.faults).length === 0)
       gaps.push("no fault began in any run; check the option kinds and the scenario's swarm");
-    const required = (this.scenario.expectations.always ?? []).map(resolveAlias);
+    const required = this.scenario.expectations.always ?? [];
     for (const name of new Set([...this.ownInvariants, ...required]))
       if (this.canFail(name) && this.invariants[name] === undefined)
         gaps.push(

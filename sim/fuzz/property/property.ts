@@ -3,7 +3,7 @@ import fc from 'fast-check';
 import type { Checks } from '../../checks/suspensions.ts';
 import type { FaultKind } from '../../generators/fault-schedule.ts';
 import type { ResolvedScenario } from '../../scenario/resolved.ts';
-import { upgradeScenario } from '../../scenario/upgrade.ts';
+import { upgradeScenario } from '../../../migrations/results/scenarios.ts';
 import { shrinkWhile } from '../shrinking/shrink-schedule.ts';
 import { startTimeLimit } from '../time-limit.ts';
 import { applyStorm, withScripted, type Storm } from './apply-schedule.ts';

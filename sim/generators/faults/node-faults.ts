@@ -1,5 +1,4 @@
 import fc from 'fast-check';
-import { WIRE_VERSION } from '../../../core/node/codec.ts';
 import type { FaultWithDuration } from '../../scenario/faults/resolved-faults.ts';
 import { CRASH_POINTS, type ResolvedNodeFault } from '../../scenario/faults/resolved-node-faults.ts';
 import {
@@ -15,6 +14,7 @@ import {
   type FaultGroup,
   type Span,
 } from '../base/fault-targets.ts';
+import { PROTOCOL } from '../../../core/node/version.ts';
 
 type LastingFault = Extract<ResolvedNodeFault, FaultWithDuration>;
 type FaultOf<F extends LastingFault> = F extends unknown ? Omit<F, 'nodes' | keyof FaultWithDuration> : never;
@@ -136,7 +136,7 @@ const damage: FaultGenerator = (targets) => {
     ]);
 };
 
-const version = fc.integer({ min: 0, max: 254 }).map((drawn) => (drawn >= WIRE_VERSION ? drawn + 1 : drawn));
+const version = fc.integer({ min: 0, max: 254 }).map((drawn) => (drawn >= PROTOCOL ? drawn + 1 : drawn));
 
 export const NODE_FAULT_GENERATORS: Readonly<Record<ResolvedNodeFault['kind'], FaultGenerator>> = {
   crash,

@@ -8,18 +8,6 @@ export function mayHaveWithheldAttestations(world: World, cluster: number): bool
   return hadAdversary(world, (one) => one.cluster === cluster, ['equivocating-index', 'document-forger']);
 }
 
-/** Members believe the trust levels that index nodes report to them, so a forging index node can lower any of them. */
-export function hasForgingIndex(world: World, cluster: number): boolean {
-  const isIndex = (one: Machine): boolean => one.cluster === cluster && one.spec.types.includes('index');
-  return hadAdversary(world, isIndex, ['document-forger']);
-}
-
-/** Other clusters cannot verify demotions, so they believe any bridge that reports one in its own cluster (R8.1-5). */
-export function mayHaveForgedDemotion(world: World, cluster: number): boolean {
-  const isBridge = (one: Machine): boolean => one.cluster === cluster && one.node.bridge !== null;
-  return hadAdversary(world, isBridge, ['document-forger']);
-}
-
 /** Returns true if one of the selected nodes may have exhausted a bridge's budget for signature verification. */
 export function mayHaveExhaustedVerification(
   world: World,

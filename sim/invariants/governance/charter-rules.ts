@@ -50,7 +50,7 @@ export class CharterRulesCheck extends Guarantee {
 type View = Omit<ReadLog, 'log'>;
 
 /** Describes how a chain differs from the simulator's reading of the node's log, or returns null. */
-export function findRulesError(decisions: DecidedSettings, view: View, ids: Ids): string | null {
+function findRulesError(decisions: DecidedSettings, view: View, ids: Ids): string | null {
   const error = findVoter(decisions, view, ids) ?? findTrack(decisions, view) ?? findDate(decisions, view);
   return error && `after decision ${view.chain.height} of ${view.scope.name}, ${error}`;
 }

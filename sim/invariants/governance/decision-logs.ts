@@ -35,8 +35,6 @@ export const ELECTED = 12;
 export const SEATED = 13;
 export const UNSEATED = 14;
 export const RELEASED = 16;
-export const NAMED_ATTESTOR = 23;
-export const NAMED_PUBLISHER = 24;
 export const NAMED_AUDITOR = 25;
 export const REQUIRED_AUDITS = 26;
 export const CHANGED_PROTOCOL = 17;
@@ -103,7 +101,7 @@ export function newlyReadLogs(world: World, seen: Set<string>): ReadLog[] {
   });
 }
 
-export function isOn({ fromWallUs, untilWallUs }: Effect, wallUs: number): boolean {
+function isOn({ fromWallUs, untilWallUs }: Effect, wallUs: number): boolean {
   return wallUs >= fromWallUs && wallUs < untilWallUs;
 }
 

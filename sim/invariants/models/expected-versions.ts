@@ -6,14 +6,12 @@ import { isCovered } from '../support/invariant.ts';
 import { PEER } from '../support/constants.ts';
 import { ownLevelOf } from '../trust/attested-trust.ts';
 
-// Derives what a node should do from its own model catalog. `models-remembered` checks the catalog itself.
+// Derives what a node should do from its own model catalog.
 
 /** A node reviews its versions once a second, and may need two reviews. */
 export const REVIEW_US = 3 * SECOND_US;
 /** The state of a version in accelerator memory, as numbered in the core. */
 const LOADED = 1;
-/** Wire codes of model orders. */
-export const PULL = 0;
 export const REMOVE = 1;
 export const CHECK = 2;
 export const UPDATE = 3;

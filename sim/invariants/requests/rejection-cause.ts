@@ -334,7 +334,7 @@ function isClosed({ machines, peerings, settlements, nowUs }: World, from: numbe
 }
 
 /** Returns true if the node knows that the member has died or left. */
-export function isGone(world: World, machine: Machine, peer: number): boolean {
+function isGone(world: World, machine: Machine, peer: number): boolean {
   const { membership } = machine.node;
   if (membership === null) return false;
   const row = membership.table.find(ownPeerOf(world, machine, peer));
@@ -342,7 +342,7 @@ export function isGone(world: World, machine: Machine, peer: number): boolean {
 }
 
 /** Applies the hard routing filters to a candidate (R3-4). `mayDisplace`: the request may displace queued ones. */
-export function isEligible(
+function isEligible(
   world: World,
   router: Machine,
   { want }: UserRequest,

@@ -66,7 +66,7 @@ export class AuditCheck extends Guarantee {
 }
 
 /** Returns true if a ruling is an audit that is in force and meets the cluster's rules. Its issuer is not checked. */
-export function isAudit(ruling: Ruling, { auditPledgePpm, auditUs }: Parameters, atWallUs: number): boolean {
+function isAudit(ruling: Ruling, { auditPledgePpm, auditUs }: Parameters, atWallUs: number): boolean {
   const { audit, issuer, subject, wallUs, untilWallUs } = ruling;
   const isValid = (audit?.promisedPpm ?? -1) >= auditPledgePpm && untilWallUs - wallUs <= auditUs;
   return isValid && issuer !== subject && wallUs <= atWallUs && atWallUs < untilWallUs;

@@ -93,7 +93,7 @@ export class BillReaders implements Actor {
 
   private fetchPage(reading: BillReading, after: UsesQuery['after']): void {
     const { gateway, user } = reading;
-    const query: UsesQuery = { subscriber: user, after, wantsCompleteness: true };
+    const query: UsesQuery = { subscriber: user, after };
     this.open.set(this.nextN, reading);
     this.world.client.sendTo(gateway, user, USES_QUERY, this.nextN++, query);
   }

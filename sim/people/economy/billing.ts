@@ -128,7 +128,7 @@ export class Billing {
     const { world, treasurer, accounts } = this;
     const { speaker, cluster } = treasurer;
     const machine = world.client.gatewayOf(speaker, cluster, gateway);
-    const body: UsesQuery = { subscriber: accounts[account].payer.user, after, wantsCompleteness: null };
+    const body: UsesQuery = { subscriber: accounts[account].payer.user, after };
     this.asked.set(world.operators.say(speaker, machine, USES_QUERY, body), [gateway, account]);
   }
 

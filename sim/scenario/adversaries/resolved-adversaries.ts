@@ -76,6 +76,3 @@ export interface ResolvedAdversary {
   /** Invariants excuse the effects of this node's attack that the protocol cannot prevent. */
   readonly isExempt?: boolean;
 }
-
-/** @deprecated Use `ResolvedAdversary`. */
-export type ResolvedMalice = ResolvedAdversary;

@@ -26,7 +26,7 @@ import { resolveGroup } from '../places/resolve-group.ts';
 import { withResampling } from './resolve-resampling.ts';
 import { resolveRetry } from '../base/extension-use.ts';
 
-/** Programs read `workload.trace` as plain lists, so only the files that 0.2.0 refused are packed. */
+/** Larger traces are packed into strings. Smaller ones stay readable in the resolved scenario. */
 const MAX_PLAIN_ROWS = 500_000;
 const FROM_US = 10_000_000;
 const DEADLINE_US = 30_000_000;

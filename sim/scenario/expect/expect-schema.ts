@@ -2,7 +2,7 @@ import { z } from 'zod';
 import { NOTES } from '../../../core/schema/kinds.ts';
 import { AGENT_STATES } from '../../../core/schema/agent-plan.ts';
 import { ERROR_CODES, STAGES } from '../../../core/schema/outcomes.ts';
-import { INVARIANTS_AND_ALIASES } from '../../invariants/names.ts';
+import { INVARIANT_NAMES } from '../../invariants/names.ts';
 import {
   probabilityField,
   choiceField,
@@ -52,7 +52,7 @@ const unwanted = choiceField('An error code, or a noted-, given-up-, decision- o
   ...FAILURES,
   ...WITNESSES.filter((witness) => /^(noted|given-up|decision|money)-/.test(witness)),
 ]);
-const invariant = choiceField('An invariant.', INVARIANTS_AND_ALIASES);
+const invariant = choiceField('An invariant.', INVARIANT_NAMES);
 
 const goalSchema = mapField('A liveness goal that must be reached after the last fault.', {
   goal: choiceField('The name of the goal.', GOAL_NAMES as [string, ...string[]]),

@@ -14,6 +14,8 @@ import type { ResolvedSwarm } from '../adversaries/resolved-swarm.ts';
 import type { Cluster } from '../schema.ts';
 import type { Item, SectionEntries } from '../sections.ts';
 import { formatDuration } from '../../../formats/units.ts';
+import { isRetiredCheck } from '../../../migrations/results/checks.ts';
+import type { InvariantName } from '../../invariants/all.ts';
 
 const WITHIN_US = 60 * SECOND_US;
 
@@ -35,7 +37,9 @@ export function resolveExpect(item: Item<Expect> | null, prospect: ExpectContext
     never: expect?.never ?? ['INTERNAL'],
   };
   if (item === null || expect === null) return plain;
-  const { neverUnderFaults, always, suspends, eventually, levels } = expect;
+  const { neverUnderFaults, eventually, levels } = expect;
+  const always = expect.always && withoutRetired(expect.always, prospect);
+  const suspends = expect.suspends && withoutRetired(expect.suspends, prospect);
   return {
     ...plain,
     ...(neverUnderFaults === undefined
@@ -46,6 +50,12 @@ export function resolveExpect(item: Item<Expect> | null, prospect: ExpectContext
     ...(eventually === undefined ? {} : { eventually: resolveGoals(item, eventually, prospect) }),
     ...(levels === undefined ? {} : { levels: resolveLevels(item, levels, prospect) }),
   };
+}
+
+function withoutRetired(names: NonNullable<Expect['always']>, { problems }: ExpectContext): InvariantName[] {
+  for (const name of names.filter(isRetiredCheck))
+    problems.notes.push(`the internal check ${name} no longer exists; remove it from expect`);
+  return names.filter((name): name is InvariantName => !isRetiredCheck(name));
 }
 
 function resolveGoals(

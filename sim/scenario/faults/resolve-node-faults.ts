@@ -1,9 +1,9 @@
-import { WIRE_VERSION } from '../../../core/node/codec.ts';
 import type { Fault } from './fault-schema.ts';
 import type { ResolveEffects, FaultContext } from './fault-context.ts';
 import type { ResolvedNodeFault } from './resolved-node-faults.ts';
 import type { SourcePath } from '../../../formats/source.ts';
 import { resolveNodeNames } from '../places/resolve-node-names.ts';
+import { PROTOCOL } from '../../../core/node/version.ts';
 
 const ALL_PPM = 1_000_000;
 
@@ -53,12 +53,8 @@ export const NODE_EFFECTS: ResolveEffects<ResolvedNodeFault> = {
     { kind: 'slowNode', toPpm: written.to, nodes: nodesOf(written, place, stage) },
   ],
   otherVersion: (written, place, stage) => {
-    if (written.version === WIRE_VERSION)
-      stage.problems.add(
-        place.at('version'),
-        `the nodes already use version ${WIRE_VERSION}`,
-        'another version',
-      );
+    if (written.version === PROTOCOL)
+      stage.problems.add(place.at('version'), `the nodes already use version ${PROTOCOL}`, 'another version');
     return [{ kind: 'otherVersion', version: written.version, nodes: nodesOf(written, place, stage) }];
   },
   clock: (written, place, stage) => {

@@ -6,7 +6,6 @@ import { createProtocol, KINDS, nameOfKind } from '../../../core/node/protocol.t
 import { DEFAULT_PARAMETERS, PARAMETERS } from '../../../core/schema/parameters.ts';
 import type { Shape } from '../../../core/kernel/shape.ts';
 import { ALL_KINDS } from '../../support/arbitraries.ts';
-import { isExtendedKind } from '../../../core/schema/message-types.ts';
 
 const OF_FEATURES = FEATURES.flatMap(({ messages = [] }) => messages.map(({ kind }) => kind));
 
@@ -62,12 +61,12 @@ describe('the protocol table', () => {
     });
   });
 
-  it('gives each of the 256 operations of a type its own number, extended from operation 32', () => {
+  it('gives each of the 256 operations of a type its own number', () => {
     const numbers = new Set<number>();
     for (const [index, type] of TYPES.entries())
       for (let operation = 0; operation < 256; operation++) {
         const kind = kinds.kindOf(type, operation);
-        expect([typeOfKind(kind), isExtendedKind(kind)]).to.deep.equal([index, operation >= 32]);
+        expect(typeOfKind(kind)).to.equal(index);
         numbers.add(kind);
       }
     expect(numbers.size).to.equal(7 * 256);

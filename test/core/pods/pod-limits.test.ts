@@ -1,11 +1,9 @@
 import { expect } from 'chai';
 import fc from 'fast-check';
-import { createEnvelope } from '../../../core/kernel/envelope.ts';
 import { hasLease } from '../../../core/pods/metadata/lease.ts';
-import { podLimitsOf } from '../../../core/pods/metadata/pod-limits.ts';
-import { LEASED, POD_DELETED, POD_WRITE, REFUSED } from '../../../core/schema/kinds.ts';
+import { POD_DELETED, POD_WRITE, REFUSED } from '../../../core/schema/kinds.ts';
 import type { Parameters } from '../../../core/schema/parameters.ts';
-import { metadataKey, RELEASES_KEY } from '../../../core/schema/pod-records.ts';
+import { metadataKey } from '../../../core/schema/pod-records.ts';
 import { codeOf } from '../../../core/wording/reason.ts';
 import { contentOf, podCluster, PodOwner, signPolicy } from '../../support/pods.ts';
 import { Rig, SECOND_US } from '../../support/rig.ts';
@@ -13,14 +11,8 @@ import { testSeed } from '../../support/seeds.ts';
 
 const HOSTS = ['host-1', 'host-2', 'host-3'];
 
-function start(parameters: Partial<Parameters>, earlier = new Set<string>()) {
+function start(parameters: Partial<Parameters>) {
   const rig = new Rig(podCluster(['eu/fr', 'eu/fr', 'eu/fr'], { parameters }));
-  // A host of release 0.5.0 differs on the wire only by this field.
-  rig.drops = (envelope) => {
-    if (envelope.kind !== LEASED || !earlier.has(rig.stations.get(envelope.from)!.name)) return false;
-    rig.deliver(createEnvelope(envelope, LEASED, { ...envelope.body, upgraded: null }));
-    return true;
-  };
   rig.start().advance(5 * SECOND_US);
   const owners = ['ann', 'ben', 'mallory'].map((name) => new PodOwner(rig, name));
   /** Returns 'written' or the reason code of the refusal. */
@@ -46,8 +38,8 @@ function start(parameters: Partial<Parameters>, earlier = new Set<string>()) {
 }
 
 /** Ann uses up her share of five pods, and deletes them. */
-function startWithTombstones(earlier?: Set<string>) {
-  const cluster = start({ maxPods: 5, maxTombstones: 10 }, earlier);
+function startWithTombstones() {
+  const cluster = start({ maxPods: 5, maxTombstones: 10 });
   const [ann] = cluster.owners;
   for (const number of [1, 2, 3, 4]) expect(cluster.write(ann, number)).to.equal('written');
   for (const number of [1, 2, 3, 4]) cluster.remove(ann, number);
@@ -99,40 +91,4 @@ describe('the limits on the number of pods', () => {
       { seed: testSeed(1), numRuns: 8 },
     );
   });
-
-  it('stay those of release 0.5.0 while one of its hosts runs, is off, or has come back', () => {
-    const earlier = new Set(['host-3']);
-    const { rig, ann, write, restart } = startWithTombstones(earlier);
-    rig.crash('host-3');
-    restart('host-1', 'host-2');
-    expect(write(ann, 5)).to.equal('pod-limit-until-upgrade');
-    earlier.clear();
-    restart('host-3');
-    expect(write(ann, 5)).to.equal('written');
-    expect(write(ann, 6)).to.equal('written');
-    earlier.add('host-3');
-    restart('host-3');
-    rig.crash('host-3');
-    restart('host-1', 'host-2');
-    expect(write(ann, 7)).to.equal('pod-limit-until-upgrade');
-  });
-
-  it('use the default of release 0.5.0 beside one of its hosts', () => {
-    const node = start({}, new Set(['host-3'])).rig.node('host-1');
-    expect(podLimitsOf(node, node.pods!).map(({ most }) => most)).to.deep.equal([65_536]);
-  });
-
-  for (const [forgetful, counts] of [
-    [[], 'living'],
-    [['host-1'], 'living'],
-    [['host-1', 'host-2'], 'both'],
-  ] as const)
-    it(`count ${counts} if an upgraded host is off, and ${forgetful.length} of 2 others lack its release`, () => {
-      const { rig, restart } = start({});
-      rig.crash('host-3');
-      for (const name of forgetful) rig.station(name).disk.delete(RELEASES_KEY);
-      restart('host-1', 'host-2');
-      const node = rig.node('host-1');
-      expect(podLimitsOf(node, node.pods!).at(-1)!.counts).to.equal(counts);
-    });
 });

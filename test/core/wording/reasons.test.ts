@@ -4,7 +4,7 @@ import fc from 'fast-check';
 import { readDocument, writeDocument } from '../../../core/kernel/document-codec.ts';
 import { fromJson, toJson } from '../../../core/kernel/json-shape.ts';
 import { record, text } from '../../../core/kernel/shape.ts';
-import { RELEASED_SENTENCES } from '../../../core/wording/core-wordings.ts';
+import { RELEASED_SENTENCES } from '../../../migrations/results/sentences.ts';
 import {
   because,
   explain,
@@ -15,20 +15,18 @@ import {
   type ReasonCode,
 } from '../../../core/wording/reason.ts';
 import { LiveIds } from '../../../live/base/identity.ts';
-import { reasonShape, explainInReply } from '../../../core/wording/reason-shape.ts';
-import { upgradeReason, explainReceived } from '../../../core/wording/released.ts';
+import { reasonShape } from '../../../core/wording/reason-shape.ts';
+import { upgradeReason } from '../../../migrations/results/reasons.ts';
 import { testSeed } from '../../support/seeds.ts';
 
 const ids = new LiveIds([]);
 const CODES = Object.keys(WORDINGS) as ReasonCode[];
 const shape = reasonShape(256);
-/** The same field in release 0.2.0. */
-const released = text(256);
+/** The same field, read as plain text. */
+const plain = text(256);
 
-const seenByRelease = (reason: Reason): string | null =>
-  readDocument(ids, released, writeDocument(ids, shape, reason));
-const sentByRelease = (sent: string): Reason | null =>
-  readDocument(ids, shape, writeDocument(ids, released, sent));
+const encode = (reason: Reason): string | null => readDocument(ids, plain, writeDocument(ids, shape, reason));
+const decode = (sent: string): Reason | null => readDocument(ids, shape, writeDocument(ids, plain, sent));
 const withArgs = (code: ReasonCode, arg: string): CodedReason => ({
   code,
   args: Array.from({ length: countArgs(code) }, () => arg),
@@ -44,7 +42,7 @@ describe('reason codes', () => {
     expect(defined).to.have.members(CODES);
   });
 
-  it('keep their arguments through a node of release 0.2.0', () => {
+  it('keep their arguments when they are encoded', () => {
     const name = fc.string({
       unit: fc.constantFrom(' [', '"', ']', '\\', 'é', '🙂', ' ["cancelled"]'),
       maxLength: 2,
@@ -52,32 +50,22 @@ describe('reason codes', () => {
     const property = fc.property(name, (arg) => {
       for (const code of CODES) {
         const reason = withArgs(code, arg);
-        expect(sentByRelease(seenByRelease(reason)!)).to.deep.equal(reason);
+        expect(decode(encode(reason)!)).to.deep.equal(reason);
       }
     });
     fc.assert(property, { seed: testSeed(1), numRuns: 20 });
   });
 
-  it('reach a node of release 0.2.0 in English', () => {
-    expect(seenByRelease(because('stream-broke', because('queue-full')))).to.equal(
+  it('start with their English when they are encoded', () => {
+    expect(encode(because('stream-broke', because('queue-full')))).to.equal(
       'the stream broke: the queue is full ["stream-broke",["queue-full"]]',
     );
   });
 
-  it('keep the texts on which release 0.2.0 branches', () => {
-    expect(seenByRelease(because('already-recorded'))).to.equal('it is known');
-    expect(seenByRelease(because('context-length-exceeded', 'too long'))).to.equal(
-      'context_length_exceeded: too long',
-    );
-    for (const reason of [because('gateway-region'), because('own-pod', 1, because('reader-region'))])
-      for (const seen of [seenByRelease(reason), explainInReply(reason)])
-        expect(seen).to.include('lies where the policy of the pod allows nothing');
-  });
-
   it('fit their field however long the arguments are', () => {
     const long = because('unknown-model', '🙂'.repeat(40));
-    expect(sentByRelease(seenByRelease(long)!)).to.deep.equal(long);
-    expect(seenByRelease(because('unknown-model', '🙂'.repeat(400)))).to.match(
+    expect(decode(encode(long)!)).to.deep.equal(long);
+    expect(encode(because('unknown-model', '🙂'.repeat(400)))).to.match(
       /^the federation knows no model 🙂+$/u,
     );
   });
@@ -92,7 +80,7 @@ describe('reason codes', () => {
       '["',
       deep,
     ])
-      expect(sentByRelease(`why ${array}`)).to.equal(`why ${array}`);
+      expect(decode(`why ${array}`)).to.equal(`why ${array}`);
   });
 
   it('have a wording even if a faulty node sends arguments of the wrong type', () => {
@@ -120,12 +108,12 @@ describe('the sentences of earlier releases', () => {
     expect(upgradeReason('the second lock is shut: the owner has withdrawn it')).to.deep.equal(
       because('second-consent-check', because('consent-withdrawn')),
     );
-    expect(explainReceived('vouched for as a peer; 2 of 3 vouches for level 3')).to.equal(
+    expect(upgradeReason('vouched for as a peer; 2 of 3 vouches for level 3')).to.equal(
       'vouched for as a peer; it has 2 of the 3 vouches needed for community',
     );
-    expect(explainReceived('version 1 of its policy: in eu, its durable copies in eu/fr, sealed')).to.equal(
-      'version 1 of its policy: in eu, durable replicas in eu/fr, encrypted',
-    );
+    expect(
+      explain(upgradeReason('version 1 of its policy: in eu, its durable copies in eu/fr, sealed')),
+    ).to.equal('version 1 of its policy: in eu, durable replicas in eu/fr, encrypted');
   });
 
   it('keep names and unknown text as they are', () => {

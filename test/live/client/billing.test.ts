@@ -3,11 +3,9 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect } from 'chai';
 import { balanceOf } from '../../../core/economy/billing/bill.ts';
-import { LEDGER_QUERY, LEDGER_PAGE } from '../../../core/economy/ledger.ts';
 import type { Records } from '../../../core/economy/ledger/records.ts';
 import { DEFAULT_PARAMETERS } from '../../../core/schema/parameters.ts';
 import { LiveIds, openIdentity, readIdentity, type Identity } from '../../../live/base/identity.ts';
-import { Caller } from '../support/legacy-client.ts';
 import { GatewayCalls, GatewayRefused } from '../../../live/client/gateway-calls.ts';
 import { readLedger } from '../../../live/client/ledger-client.ts';
 import { startFederation, type Federation } from '../../../live/pilot/federation.ts';
@@ -153,9 +151,13 @@ describe('billing in a live cluster', function () {
       expect(JSON.stringify(reported)).not.to.contain(ann.id);
     }
     // A stranger's protocol-level ledger query also returns only the tariff.
-    const caller = await Caller.open(federation.gatewayUrls[0]!, mallory);
-    const page = await caller.ask<{ documents: Json[] }>(LEDGER_QUERY, { after: '' }, LEDGER_PAGE);
-    caller.close();
+    const query = {
+      method: 'POST',
+      body: JSON.stringify({ after: '' }),
+      headers: { 'content-type': 'application/json' },
+    };
+    const reply = await fetch(`${federation.gatewayUrls[0]}/v1/messages/DISCOVER/ledger`, query);
+    const page = (await reply.json()) as { documents: Json[] };
     expect(page.documents.map(({ tariff }) => tariff !== null)).to.deep.equal([true]);
   });
 

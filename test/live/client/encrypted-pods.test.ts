@@ -1,15 +1,10 @@
 import { existsSync, readdirSync, readFileSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect } from 'chai';
-import type { Answer } from '../../../core/schema/request-bodies.ts';
-import { ANSWER, ASK } from '../../../core/schema/kinds.ts';
 import { COMPUTE_USE } from '../../../core/schema/consent-documents.ts';
-import { podIdOf } from '../../../core/schema/pod-documents.ts';
-import { Caller } from '../support/legacy-client.ts';
 import { startFederation, type Federation } from '../../../live/pilot/federation.ts';
-import { hashBytes, openIdentity, signHash, type LiveIds } from '../../../live/base/identity.ts';
+import { openIdentity } from '../../../live/base/identity.ts';
 import { PodOwner, GatewayRefused } from '../../../live/client/pod-owner.ts';
-import { permit, signProposal, type UniversalSigner } from '../../../sim/people/consent/signed-consent.ts';
 import {
   expectReplays,
   makeFolder,
@@ -19,6 +14,8 @@ import {
   removeFolder,
 } from '../support/pilot.ts';
 import { AT_HOME } from '../../support/pods.ts';
+import { PodAgents } from '../../../live/client/pod-agents.ts';
+import { eventually } from '../hosts.ts';
 
 const MODEL = 'watershed/hashed-ngrams-v1';
 const HOSTS = ['france/paris', 'france/lyon', 'france/nantes'];
@@ -84,68 +81,25 @@ describe('encrypted pods on live hosts', function () {
     for (const name of names) expect(statSync(join(folder, name)).mode & 0o777).to.equal(0o600);
   });
 
-  /**
-   * Sends an inference request as `person`, with Ann's pod unless `plan` is null. Returns the answer's hash.
-   */
-  async function think(person: string, text: string, plan: string | null): Promise<string> {
-    const { url } = federation.nodes[0]!;
-    const caller = await Caller.open(url, openIdentity(join(folder, 'people', person)));
-    const { ids } = caller;
-    const keys = new Map(
-      ['ann', person].map((name) => {
-        const key = openIdentity(join(folder, 'people', name));
-        return [ids.peerOf(key.id), key];
-      }),
-    );
-    const notary: UniversalSigner = Object.assign(Object.create(ids) as LiveIds, {
-      mint: (signer: number, hash: string) => signHash(keys.get(signer)!, hash),
+  /** Runs an agent of one step, and returns its results. */
+  async function think(text: string, pods: number[]): Promise<unknown> {
+    const agents = new PodAgents(ann, [federation.nodes[0]!.url]);
+    const steps = [{ model: MODEL, text, pods }];
+    const order = { proposal: 'Advise me', steps, understood: true, authorise: 'execute' };
+    const { agent } = await agents.begin(order);
+    return eventually('the result', async () => {
+      const { state, results } = await agents.look(agent);
+      expect(state).to.equal('done');
+      return results;
     });
-    const [owner, proposer] = keys.keys() as Iterable<number> as [number, number];
-    const pod = podIdOf(ids, owner, 1);
-    const untilWallUs = (Date.now() + 60_000) * 1_000;
-    const terms = {
-      proposer,
-      number: 1,
-      round: 1,
-      use: COMPUTE_USE,
-      purpose: 'care',
-      pods: [pod],
-      answer: '',
-    };
-    const places = { writtenByWallUs: untilWallUs, regions: ['eu/fr'], untilWallUs, uses: 0 };
-    const prompt = Buffer.from(text);
-    const content = { hash: hashBytes(prompt), sizeBytes: prompt.length, keyId: 0 };
-    const proposal = signProposal(notary, { ...terms, ...places, plan: plan ?? '' });
-    const permission = permit(notary, owner, pod, proposal, Date.now() * 1_000);
-    const spec = {
-      model: MODEL,
-      prompt: content,
-      contextTokens: 8,
-      maxTokens: 0,
-      minTrust: 1,
-      allowedRegions: ['eu'],
-      pods: plan === null ? [] : [{ owner, number: 1, plan, permission }],
-      timeLeftUs: 20_000_000,
-      notAfterWallUs: (Date.now() + 20_000) * 1_000,
-    };
-    try {
-      const { answer } = await caller.ask<Answer>(ASK, spec, ANSWER, [prompt], 20_000);
-      return answer.hash;
-    } finally {
-      caller.close();
-    }
   }
 
   it("R6.1-4, R6.2-4: are passed to a model with the owner's consent, and never stored in plaintext", async () => {
-    const given = await think('ben', 'What should I do?', MODEL);
-    // The model gives the same answer whether the text is in the pod or in the prompt.
-    expect(given).to.equal(await think('eve', `${bytes.toString()}\nWhat should I do?`, null));
-    expect(given).not.to.equal(await think('ida', 'What should I do?', null));
-    const refused = await think('tom', 'What should I do?', 'another/model').catch(
-      (error: Error) => error.message,
-    );
-    expect(refused).to.match(/^CONSENT_REQUIRED/);
+    const given = await think('What should I do?', [1]);
+    expect(given).not.to.deep.equal(await think('What should I do?', []));
     expect(filesWith(bytes)).to.deep.equal([]);
+    // The model gives the same answer whether the text is in the pod or in the prompt.
+    expect(given).to.deep.equal(await think(`${bytes.toString()}\nWhat should I do?`, []));
     expect(keyFiles().join()).not.to.match(/france.thinker/);
     const { receipts } = await ann.say(1, {});
     expect(receipts.map(({ use }) => use)).to.deep.equal([COMPUTE_USE]);

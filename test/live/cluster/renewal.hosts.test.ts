@@ -1,10 +1,9 @@
-import { rmSync, writeFileSync } from 'node:fs';
+import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect } from 'chai';
 import { readIdentity } from '../../../live/base/identity.ts';
 import { DAY_MS } from '../../../live/client/expiry.ts';
 import { statusOf } from '../../../live/host/status.ts';
-import { RELEASE_0_5 } from '../../compat/release.ts';
 import { admit, approve, eventually, Host, Hosts, must, peer, type Cluster } from '../hosts.ts';
 
 const wordsOf = (line: string): string[] =>
@@ -67,19 +66,9 @@ describe('deadlines and renewals on shifted clocks', function () {
     );
   }
 
-  /** Admits a node of the previous release. */
-  async function admitReleased(name: string): Promise<Host> {
-    const host = Object.assign(await hosts.init(name, 'compute'), { program: RELEASE_0_5.program });
-    const shell = { cwd: hosts.root };
-    const { peers, metrics } = host.ports;
-    rmSync(host.folder, { recursive: true });
-    await RELEASE_0_5.must(
-      `node init ${name} --name ${name} --roles compute --region eu/fr --address 127.0.0.1:${peers} --metrics 127.0.0.1:${metrics}`,
-      shell,
-    );
-    await RELEASE_0_5.must(`node join ${name} ${(await must('cluster', 'invite', paris.folder)).out}`, shell);
-    await approve(france, host.fingerprint, '--trust', 'peer');
-    await host.start().until(true);
+  async function admitAsPeer(name: string): Promise<Host> {
+    const host = await hosts.init(name, 'compute');
+    await admit(france, host, 'peer');
     return host;
   }
 
@@ -89,8 +78,8 @@ describe('deadlines and renewals on shifted clocks', function () {
     france = await hosts.form('france', [paris], { operators: 3, threshold: 2, set: ['risePeer=1s'] });
     spain = await hosts.form('spain', [madrid]);
     [ann, bo, cy] = france.keys as [string, string, string];
-    gpu = await admitReleased('gpu');
-    old = await admitReleased('old');
+    gpu = await admitAsPeer('gpu');
+    old = await admitAsPeer('old');
     await peer(france, spain, '--export', 'all');
     await expectLevels({ gpu: 'peer', old: 'peer' });
   });
@@ -108,7 +97,7 @@ describe('deadlines and renewals on shifted clocks', function () {
     await expectProblems([]);
   });
 
-  it('restores lapsed promotions of 0.5.0 nodes offline, and renews a peering in both clusters', async () => {
+  it('restores lapsed promotions offline, and renews a peering in both clusters', async () => {
     await goToDay(190);
     await expectLevels({ gpu: 'peer', old: 'peer' });
     await expectProblems([

@@ -46,7 +46,6 @@ import {
   openIdentity,
   PeerTableFull,
   readIdentity,
-  signFrame,
   signHash,
 } from '../../../live/base/identity.ts';
 import { Keys } from '../../../live/devices/keys.ts';
@@ -287,16 +286,6 @@ describe('the devices of a live node', function () {
     expect(ids.verify(-1, document, signature)).to.equal(false);
     expect(ids.verify(self, document, 'no signature')).to.equal(false);
     expect(new LiveIds([]).verify(0, document, signature), 'with an id that does not match the key').to.equal(
-      false,
-    );
-    const frame = Buffer.from(document);
-    const place = { nonce: Buffer.alloc(32), n: 1 };
-    const { publicKey } = identity;
-    expect(ids.verifyFrame(publicKey, place, frame, Buffer.from(signature, 'base64'))).to.equal(false);
-    const sealed = signFrame(identity, place, frame);
-    expect(ids.verifyFrame(publicKey, place, frame, sealed)).to.equal(true);
-    expect(ids.verifyFrame(publicKey, { ...place, n: 2 }, frame, sealed), 'elsewhere').to.equal(false);
-    expect(ids.verifyFrame(publicKey, { ...place, nonce: Buffer.alloc(32, 1) }, frame, sealed)).to.equal(
       false,
     );
     expect(signHash(identity, document)).to.equal(signature);

@@ -109,15 +109,14 @@ describe('a damaged backup', function () {
 
   after(() => removeFolder(folder));
 
-  it('says so once when a backup converts the key file of 0.4.0', async () => {
+  it('converts the key file of 0.4.0', async () => {
     use(released);
     expect((await restore()).code).to.equal(0);
     const backUp = async (): Promise<string> =>
       (await run('backup ~/restored ~/converted --force --pod-keys ~/keys')).output.replace(/\s+/g, ' ');
-    expect(await backUp()).to.contain('was converted from the format of 0.4.0');
-    expect(await backUp())
-      .to.contain('Updated')
-      .and.not.contain('converted');
+    expect(await backUp()).to.contain('Updated');
+    const { code, output } = await run('verify-backup ~/converted --pod-keys ~/keys');
+    expect(code, output).to.equal(0);
   });
 
   describe('of this release', () => {

@@ -3,11 +3,9 @@ import { join } from 'node:path';
 import { expect } from 'chai';
 import { INCARNATIONS, MAX_INCARNATION_JUMP } from '../../../core/membership/incarnation.ts';
 import { ALIVE, bitOfType, DEAD, type Member } from '../../../core/membership/member.ts';
-import { decodeEnvelope, Encoder } from '../../../core/node/codec.ts';
+import { Encoder } from '../../../core/node/codec.ts';
 import type { NodeConfig } from '../../../core/schema/config.ts';
-import { Envelope } from '../../../core/kernel/envelope.ts';
-import { APPROVE, BEAT, FIND_MEMBERS, GOSSIP, MANIFEST, REFUSED, RUN } from '../../../core/schema/kinds.ts';
-import { NOT_ADMITTED } from '../../../core/schema/outcomes.ts';
+import { APPROVE, BEAT, FIND_MEMBERS, GOSSIP, MANIFEST, RUN } from '../../../core/schema/kinds.ts';
 import { admissionHash } from '../../../core/trust/admission.ts';
 import type { Certificate } from '../../../core/schema/admission-documents.ts';
 import { readNodeConfig } from '../../../live/node/config.ts';
@@ -24,17 +22,12 @@ import {
   pilotOf,
   readMetric,
   removeFolder,
-  until,
   withLongTimeouts,
 } from '../support/pilot.ts';
-import { openLegacySocket, signed, type LegacySocket } from '../support/legacy-client.ts';
+import { frameOf, openPeerSocket } from '../support/peer-client.ts';
 import { freePort } from '../../support/free-port.ts';
-import { io } from 'socket.io-client';
-import { bareFrame } from '../../../live/base/frames.ts';
-import { OWN_GREETING } from '../../../live/net/greeting.ts';
-import { PeerAgent } from '../../../live/net/peer-tls.ts';
+import type { Socket } from 'socket.io-client';
 import { configIn } from '../support/local-nodes.ts';
-import { explain } from '../../../core/wording/reason.ts';
 
 const QUESTION = { model: 'near', text: 'Where does the water go?' };
 const LOAD = {
@@ -54,7 +47,7 @@ describe('a live cluster among misbehaving peers', function () {
   this.timeout(180_000);
   const folder = makeFolder();
   const lost: string[] = [];
-  const voices: Pick<LegacySocket, 'socket'>[] = [];
+  const voices: Socket[] = [];
   let federation: Federation;
   let front: RunningNode;
   let compute: RunningNode;
@@ -87,28 +80,21 @@ describe('a live cluster among misbehaving peers', function () {
   });
 
   after(async () => {
-    for (const { socket } of voices) socket.disconnect();
+    for (const socket of voices) socket.disconnect();
     await federation?.stop();
     removeFolder(folder);
   });
 
-  async function speakTo(node: RunningNode): Promise<LegacySocket> {
-    const voice = await openLegacySocket(node.url);
+  async function speakTo(node: RunningNode, speaker = outsider): Promise<Socket> {
+    const voice = await openPeerSocket(node.url, speaker);
     voices.push(voice);
     return voice;
   }
 
-  /** Connects to a node's peer port with the stolen key, and returns a function that sends an envelope. */
-  function linkTo(node: RunningNode): (bytes: Uint8Array) => void {
-    const agent = new PeerAgent(stolen, null) as never;
-    const socket = io(configOf(node).address, {
-      transports: ['websocket'],
-      forceNew: true,
-      agent,
-      auth: { greeting: OWN_GREETING },
-    });
-    voices.push({ socket });
-    return (bytes) => void socket.emit('bare', ...bareFrame({ bytes, contents: [] }));
+  /** Connects with the stolen key, and returns a function that sends an envelope. */
+  async function linkTo(node: RunningNode): Promise<(bytes: Uint8Array) => void> {
+    const socket = await speakTo(node, stolen);
+    return (bytes) => void socket.emit('bare', ...frameOf(bytes));
   }
 
   let nextN = 1_000_000;
@@ -185,28 +171,20 @@ describe('a live cluster among misbehaving peers', function () {
         liveHigh: 0,
         liveLow: 0,
       };
-      voice.socket.emit('envelope', ...signed(voice, bytesOf(outsider, front, FIND_MEMBERS, find), outsider));
+      voice.emit('bare', ...frameOf(bytesOf(outsider, front, FIND_MEMBERS, find)));
     }
     const reason = 'not admitted';
     await expectCounted(front, 'turned_away_total', before, { [reason]: certificates.length });
     // The same certificates are rejected when a member gossips them.
     const items = certificates.map((claimed) => memberOf(outsider.id, claimed));
-    linkTo(front)(bytesOf(stolen, front, GOSSIP, { items }));
+    (await linkTo(front))(bytesOf(stolen, front, GOSSIP, { items }));
     await expectCounted(front, 'turned_away_total', before, { [reason]: 2 * certificates.length });
     await expectUnharmed();
   });
 
   it('R5.1-2: refuses member-only and operator-only messages from an outsider', async () => {
     const voice = await speakTo(compute);
-    const refusals: string[] = [];
-    voice.socket.on('envelope', (...frame: unknown[]) => {
-      const answer = new Envelope();
-      if (decodeEnvelope(frame[2] as Uint8Array, ids, answer) !== null || answer.kind !== REFUSED) return;
-      const { code, detail } = answer.body;
-      expect(code).to.equal(NOT_ADMITTED);
-      refusals.push(explain(detail));
-    });
-    const before = await readMetric(compute.url, 'turned_away_total');
+    const before = await readMetric(compute.url, 'refused_total');
     const prompt = Buffer.from('compute this for nothing');
     const run = {
       model: 'near',
@@ -219,21 +197,15 @@ describe('a live cluster among misbehaving peers', function () {
       timeLeftUs: 1_000_000,
       notAfterWallUs: (Date.now() + 1_000) * 1_000,
     };
-    voice.socket.emit('envelope', ...signed(voice, bytesOf(outsider, compute, RUN, run), outsider, [prompt]));
+    voice.emit('bare', ...frameOf(bytesOf(outsider, compute, RUN, run), [prompt]));
     const approve = { ticket: 'any', signature: signHash(outsider, 'any') };
-    voice.socket.emit('envelope', ...signed(voice, bytesOf(outsider, compute, APPROVE, approve), outsider));
-    expect(await until(() => refusals.length === 2)).to.equal(true);
-    // The order of the replies depends on the node's queue.
-    expect(refusals).to.have.members([
-      'only cluster members may send this message',
-      'only operators of the cluster admit nodes',
-    ]);
-    await expectCounted(compute, 'turned_away_total', before, { 'of no member': 1, 'not admitted': 1 });
+    voice.emit('bare', ...frameOf(bytesOf(outsider, compute, APPROVE, approve)));
+    await expectCounted(compute, 'refused_total', before, { 'not a member': 2 });
     await expectUnharmed();
   });
 
   it('R5.2-2: survives false death reports, and rejects excessive incarnation numbers', async () => {
-    const send = linkTo(front);
+    const send = await linkTo(front);
     const before = await readMetric(front.url, 'turned_away_total');
     const victim = configOf(compute).manifest.id;
     const certificate = configOf(compute).certificate;
@@ -254,7 +226,7 @@ describe('a live cluster among misbehaving peers', function () {
   });
 
   it('R4-3: rejects impersonation through a replayed envelope or a forged manifest', async () => {
-    const send = linkTo(front);
+    const send = await linkTo(front);
     const refused = await readMetric(front.url, 'refused_total');
     const beat = { version: { epoch: 1, version: 1 }, load: LOAD };
     const asCompute = openIdentity(compute.folder);
@@ -277,7 +249,8 @@ describe('a live cluster among misbehaving peers', function () {
   });
 
   it('counts every frame in a flood of garbage, and keeps serving requests', async () => {
-    const voice = await speakTo(front);
+    // A stranger's messages are limited by their rate, so only a member can send a flood.
+    const voice = await speakTo(front, stolen);
     const refused = await readMetric(front.url, 'refused_total');
     const dropped = async (): Promise<number> => (await readMetric(front.url, 'inbox_dropped_total'))['']!;
     const floods = 500;
@@ -286,31 +259,15 @@ describe('a live cluster among misbehaving peers', function () {
       for (let i = 0; i < 20; i++) if ((await ask(front.url, QUESTION)).status === 200) answered++;
     })();
     for (let i = 0; i < floods; i++) {
-      voice.socket.emit('envelope', randomBytes(200));
-      voice.socket.emit(
-        'envelope',
-        outsider.publicKey,
-        1_000 + i,
-        randomBytes(200),
-        randomBytes(64),
-        [],
-        randomBytes(0),
-      );
-      voice.socket.emit('envelope', ...signed(voice, randomBytes(200).fill(0, 0, 1), outsider));
-      voice.socket.emit('no such event', randomBytes(200));
+      voice.emit('bare', randomBytes(200));
+      voice.emit('bare', ...frameOf(randomBytes(200).fill(0, 0, 1)));
+      voice.emit('no such event', randomBytes(200));
     }
     await expectCounted(front, 'refused_total', refused, {
       'malformed frame': floods,
-      'bad signature': floods,
       'bad-magic': floods,
     });
-    const before = await readMetric(front.url, 'turned_away_total');
-    const droppedBefore = await dropped();
-    const beat = { version: { epoch: 1, version: 1 }, load: LOAD };
-    for (let i = 0; i < floods; i++)
-      voice.socket.emit('envelope', ...signed(voice, bytesOf(outsider, front, BEAT, beat), outsider));
-    await expectCounted(front, 'turned_away_total', before, { 'of no member': floods });
-    expect(await dropped(), 'the inbox dropped nothing').to.equal(droppedBefore);
+    expect(await dropped(), 'the inbox dropped nothing').to.equal(0);
     await asking;
     expect(answered).to.equal(20);
     await expectUnharmed();

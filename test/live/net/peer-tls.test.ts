@@ -14,12 +14,12 @@ import { GOVERNANCE_PAGE, GOVERNANCE_QUERY } from '../../../core/governance/catc
 import { Envelope } from '../../../core/kernel/envelope.ts';
 import type { Kind } from '../../../core/kernel/payload.ts';
 import { Encoder } from '../../../core/node/codec.ts';
-import { VERSION } from '../../../core/node/version.ts';
+import { VERSION, PROTOCOL } from '../../../core/node/version.ts';
 import { NO_ADDRESS } from '../../../core/schema/admission-documents.ts';
 import { AGENTS, FIND_OFFERS, REFUSED } from '../../../core/schema/kinds.ts';
 import { ephemeralIdentity, LiveIds, type Identity } from '../../../live/base/identity.ts';
 import { Contents } from '../../../live/devices/contents.ts';
-import { OWN_GREETING, readGreeting } from '../../../live/net/greeting.ts';
+import { readGreeting } from '../../../live/net/greeting.ts';
 import { dial } from '../../../live/net/link.ts';
 import { MAX_STRANGER_CONNECTIONS } from '../../../live/net/peer-guard.ts';
 import {
@@ -304,40 +304,30 @@ describe('mutual TLS between nodes', function () {
     await expectReceived(outbound, 1);
   });
 
-  it('exchanges releases, and explains why it refuses an incompatible wire version', async () => {
+  it('exchanges releases, and explains why it refuses another protocol number', async () => {
     const a = await startNode();
     const b = await startNode();
     a.send(b);
     await expectReceived(b, 1);
-    const own = {
-      release: VERSION,
-      wire: [1, 1],
-      kinds: OWN_GREETING.kinds,
-      fields: OWN_GREETING.fields,
-      fault: null,
-    };
+    const own = { release: VERSION, fault: null };
     expect([a.transport.greetings.get(b.id), b.transport.greetings.get(a.id)]).to.deep.equal([own, own]);
-    const future = openSocket(b.address, a.identity, { release: '9.0.0', wire: [8, 9] });
+    const future = openSocket(b.address, a.identity, { release: '9.0.0', protocol: PROTOCOL + 1 });
     const [{ message }] = await once(future as never, 'connect_error');
     expect(message).to.equal(
-      `release ${VERSION} (wire version 1) cannot talk to release 9.0.0 (wire versions 8 to 9); upgrade the node that runs ${VERSION}`,
+      "its release, 9.0.0, is refused, because its protocol is newer than this node's",
     );
     expect(b.transport.greetings.get(a.id)).to.include({ release: '9.0.0', fault: message });
-    await once(openSocket(b.address, a.identity, { release: '0.3.0', wire: [1, 2] }) as never, 'connect');
+    await once(
+      openSocket(b.address, a.identity, { release: '9.0.0', protocol: PROTOCOL }) as never,
+      'connect',
+    );
   });
 
-  it('treats a missing greeting as release 0.1.0, and survives malformed ones', () => {
-    expect(readGreeting(undefined)).to.deep.equal({
-      release: null,
-      wire: [1, 1],
-      kinds: [],
-      fields: [],
-      fault: null,
-    });
-    for (const sent of [7, 'x', {}, { wire: [2, 1] }, { wire: ['1', 1] }, { release: '\u001b[2J', wire: [] }])
-      expect(readGreeting(sent)).to.include({
+  it('refuses a missing or malformed greeting', () => {
+    for (const sent of [undefined, 7, 'x', {}, { wire: [1, 1] }, { release: '\u001b[2J', protocol: [] }])
+      expect(readGreeting(sent)).to.deep.equal({
         release: null,
-        fault: 'the greeting names no valid wire versions',
+        fault: "its release is refused, because its protocol is older than this node's",
       });
   });
 });

@@ -1,7 +1,7 @@
 import { join } from 'node:path';
 import { expect } from 'chai';
 import { hashManifest } from '../../../core/schema/manifest-hash.ts';
-import { JOIN, JOINED, LEAVE, LEFT, PENDING, REFUSED, type Refused } from '../../../core/schema/kinds.ts';
+import { JOIN, JOINED, PENDING, REFUSED, type Refused } from '../../../core/schema/kinds.ts';
 import { readNodeConfig } from '../../../live/node/config.ts';
 import { startFederation, type Federation, type RunningNode } from '../../../live/pilot/federation.ts';
 import { LiveIds, openIdentity, signHash, type Identity } from '../../../live/base/identity.ts';
@@ -19,7 +19,7 @@ import {
   type Reply,
   until,
 } from '../support/pilot.ts';
-import { Caller } from '../support/legacy-client.ts';
+import { Caller } from '../support/peer-client.ts';
 import { freePort } from '../../support/free-port.ts';
 import { fingerprintOf } from '../../../core/board/shapes.ts';
 import { connectNode } from '../../../live/index.ts';
@@ -105,13 +105,12 @@ describe('live nodes that join a cluster and leave it', function () {
     expect(detailOf(await strange.hear(strange.say(JOIN, ORDER), JOINED))).to.match(
       /only the node’s operator/,
     );
-    expect(detailOf(await strange.hear(strange.say(LEAVE, {}), LEFT))).to.match(/only the node’s operator/);
     expect(await readMetric(front.url, 'members')).to.include({ alive: 2 });
     expect(await readMetric(front.url, 'turned_away_total'), 'rejections are counted by reason').to.include({
       'not reached': 3,
       forged: 1,
     });
-    expect(await readMetric(newcomer.url, 'turned_away_total')).to.include({ 'not admitted': 2 });
+    expect(await readMetric(newcomer.url, 'turned_away_total')).to.include({ 'not admitted': 1 });
   });
 
   it('R5.1-2: a new node is called back, and becomes a member once the operators have signed', async () => {

@@ -110,7 +110,10 @@ describe('the processes of a live federation', function () {
     console.error = (line: string) => void reported.push(line.trim());
     try {
       const model = [`watershed/hashed-ngrams-v1=${bad}`];
-      const code = await runLive('scenarios/pilot-three-clusters.yaml', { model, dir: join(folder, 'none') });
+      const code = await runLive('scenarios/pilot-three-clusters.yaml', {
+        model,
+        federation: join(folder, 'none'),
+      });
       expect(code).to.equal(64);
     } finally {
       console.error = error;

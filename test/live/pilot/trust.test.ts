@@ -2,10 +2,8 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect } from 'chai';
-import { LEAVE, REFUSED } from '../../../core/schema/kinds.ts';
 import { TRUST_LEVELS } from '../../../core/trust/attestation.ts';
-import { hashBytes, openIdentity, readIdentity } from '../../../live/base/identity.ts';
-import { Caller } from '../support/legacy-client.ts';
+import { hashBytes, openIdentity } from '../../../live/base/identity.ts';
 import { startFederation, type Federation } from '../../../live/pilot/federation.ts';
 import { viewStandings } from '../../../viz/data/standings.ts';
 import { mergeFrames } from '../../../viz/data/frame-merge.ts';
@@ -13,7 +11,6 @@ import { startBrowser } from '../../viz/support/browser.ts';
 import { writeModel, writeWrongModel } from '../support/model-cluster.ts';
 import { ask, askUntil, makeFolder, pilotNode, pilotOf, removeFolder, until } from '../support/pilot.ts';
 import { runCommandLine } from '../support/terminal.ts';
-import { NOT_ADMITTED } from '../../../core/schema/outcomes.ts';
 import { describeLong } from '../../support/long.ts';
 
 const MODEL = 'watershed/hashed-ngrams-v1';
@@ -175,14 +172,6 @@ describeLong('trust in a live cluster', function () {
     await type('trust show --key 1', 1);
     expect(await type('trust show --key 2')).to.contain('operator 1 is no longer an attestor');
     await type('trust renew --from 1 --key 2');
-    await expectAnswer(undefined);
-  });
-
-  it('takes orders from operators in office only', async () => {
-    const { url } = federation.nodes[2]!;
-    const caller = await Caller.open(url, readIdentity(join(folder, 'operators/france/1')));
-    const reply = await caller.hear(caller.say(LEAVE, {}), REFUSED).finally(() => caller.close());
-    expect(reply?.body).to.include({ code: NOT_ADMITTED });
     await expectAnswer(undefined);
   });
 

@@ -34,7 +34,15 @@ const HEADER: FrameHeader = {
 
 function reportOf(opinions: MemberStatus[], pods: NodeView['pods'] = null): NodeReport {
   const view = { members: [3, 0, 0, 0], directory: null, agents: [], opinions, pods };
-  const quiet = { load: 0, open: 0, isDiskFull: false, decisions: null, isPriced: false, traffic: [] };
+  const quiet = {
+    load: 0,
+    queued: 0,
+    open: 0,
+    isDiskFull: false,
+    decisions: null,
+    isPriced: false,
+    traffic: [],
+  };
   return { type: 'report', state: 'up', view, ...quiet };
 }
 

@@ -49,6 +49,8 @@ function demand(model: string, server: string, cluster: string, hops: number): S
 }
 
 const SURVEY: Survey = {
+  missingPaths: [],
+  hasBoards: true,
   cluster: 'france',
   region: 'eu/fr',
   members: [

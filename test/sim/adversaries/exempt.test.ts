@@ -3,7 +3,7 @@ import { FOUND, RUN } from '../../../core/schema/kinds.ts';
 import { simulate } from '../../../sim/run/simulate.ts';
 import { PromptResidencyCheck } from '../../../sim/invariants/requests/prompt-residency.ts';
 import { RequestedTrustCheck } from '../../../sim/invariants/trust/requested-trust.ts';
-import type { MaliciousRole, ResolvedMalice } from '../../../sim/scenario/resolved.ts';
+import type { MaliciousRole, ResolvedAdversary } from '../../../sim/scenario/resolved.ts';
 import {
   createStage,
   FRANCE_COMPUTE,
@@ -14,17 +14,17 @@ import {
 } from '../invariants/stage.ts';
 import { podScenario } from '../support/pod-scenario.ts';
 
-function scripted(node: string, as: MaliciousRole, region = ''): ResolvedMalice {
+function scripted(node: string, as: MaliciousRole, region = ''): ResolvedAdversary {
   return { node, as, fromUs: 0, untilUs: null, sharePpm: 1_000_000, region };
 }
 
-function exempt(node: string, as: MaliciousRole, region = ''): ResolvedMalice {
+function exempt(node: string, as: MaliciousRole, region = ''): ResolvedAdversary {
   return { ...scripted(node, as, region), isExempt: true };
 }
 
 describe('an exempt adversary', () => {
   it('region-liar excuses only its own node, for its claimed region, once the attack has begun', () => {
-    const violations = (adversary: ResolvedMalice, to: number): number => {
+    const violations = (adversary: ResolvedAdversary, to: number): number => {
       const { world, lineage, european } = createStage({ malice: [adversary] });
       const invariant = new PromptResidencyCheck(lineage);
       invariant.onHandled(world, sent(european, { kind: RUN, from: FRANCE_FRONT, to, body: european.want }));
@@ -65,7 +65,7 @@ describe('an exempt adversary', () => {
     expect(violates(FRANCE_FRONT, US_COMPUTE), 'two hours later').to.equal(true);
   });
 
-  const reasonsWith = (...adversaries: ResolvedMalice[]): string => {
+  const reasonsWith = (...adversaries: ResolvedAdversary[]): string => {
     const pods = { deletesPpm: 150_000, people: 4, meanGapUs: 500_000 };
     const expectations = { okAtLeastPpm: 0, sometimes: [], never: [] };
     return simulate(podScenario(pods, { malice: adversaries, expectations }))

@@ -6,7 +6,7 @@ import { ERROR_CODES, OK } from '../../../core/schema/outcomes.ts';
 import { loadScenarioText } from '../../../sim/run/load.ts';
 import type {
   MaliciousRole,
-  ResolvedMalice,
+  ResolvedAdversary,
   ResolvedNode,
   ResolvedScenario,
 } from '../../../sim/scenario/resolved.ts';
@@ -19,7 +19,11 @@ import { countRefusals } from '../../support/rig.ts';
 const SECOND_US = 1_000_000;
 const FRONT = ['gateway', 'index', 'bridge'];
 
-function malicious(node: string, as: MaliciousRole, changes: Partial<ResolvedMalice> = {}): ResolvedMalice {
+function malicious(
+  node: string,
+  as: MaliciousRole,
+  changes: Partial<ResolvedAdversary> = {},
+): ResolvedAdversary {
   return { node, as, fromUs: 0, untilUs: null, sharePpm: 500_000, region: '', ...changes };
 }
 
@@ -37,7 +41,7 @@ const NODES: readonly ResolvedNode[] = [
   tinyNode('us-east/faces', 'us-east', 'americas/us-east', ['orrery']),
 ];
 
-function withAdversaries(adversaries: readonly ResolvedMalice[], minTrust = 1): ResolvedScenario {
+function withAdversaries(adversaries: readonly ResolvedAdversary[], minTrust = 1): ResolvedScenario {
   const base = tinyScenario();
   const asks = base.workloads[0].asks.map((ask) => ({ ...ask, minTrust }));
   return {
@@ -51,7 +55,7 @@ function withAdversaries(adversaries: readonly ResolvedMalice[], minTrust = 1): 
   };
 }
 
-const ALL: readonly ResolvedMalice[] = [
+const ALL: readonly ResolvedAdversary[] = [
   malicious('france/front', 'equivocating-index'),
   malicious('france/compute', 'capability-liar'),
   malicious('france/stray', 'region-liar', { region: 'eu/fr' }),

@@ -1,7 +1,6 @@
 import { expect } from 'chai';
 import { check } from '../../../core/kernel/check.ts';
 import { Simulation, simulate } from '../../../sim/run/simulate.ts';
-import { INVARIANT_ALIASES } from '../../../sim/invariants/aliases.ts';
 import type { InvariantName } from '../../../sim/invariants/all.ts';
 import { tinyScenario } from '../support/tiny-scenario.ts';
 
@@ -41,44 +40,5 @@ describe('assertions in the core', () => {
 
   it('can be suspended by name', () => {
     expect(runWithCorruptNode(['state-consistent']).verdict().verdict).to.equal('pass');
-  });
-});
-
-describe('a renamed check', () => {
-  it('keeps its earlier name in scenarios, counts and violations', () => {
-    const scenario = tinyScenario();
-    const expectations = { ...scenario.expectations, always: ['clocks-steady' as const] };
-    const simulation = simulate({ ...scenario, expectations });
-    const { checker, world } = simulation;
-    expect(simulation.verdict().verdict).to.equal('pass');
-    const counts = checker.counts();
-    expect(counts['clocks-steady']).to.deep.equal({
-      ...counts['monotonic-clocks'],
-      aliasOf: 'monotonic-clocks',
-    });
-    checker.invariants.find(({ name }) => name === 'monotonic-clocks')!['violate'](world, 'planted');
-    expect(checker.breaches()[0]).to.include({ invariant: 'monotonic-clocks', formerName: 'clocks-steady' });
-  });
-});
-
-describe('an invariant alias', () => {
-  const alias = 'former-name' as InvariantName;
-  const aliases: Record<string, string> = INVARIANT_ALIASES;
-  afterEach(() => delete aliases[alias]);
-
-  it('in expect.always requires the covering invariant to be checked', () => {
-    aliases[alias] = 'pods-at-home';
-    const scenario = tinyScenario();
-    const simulation = simulate({ ...scenario, expectations: { ...scenario.expectations, always: [alias] } });
-    expect(simulation.verdict().reasons).to.deep.equal([
-      'the invariant pods-at-home (former-name) was never checked',
-    ]);
-  });
-
-  it('in expect.suspends turns off an internal check, but not a guarantee', () => {
-    aliases[alias] = 'state-consistent';
-    expect(runWithCorruptNode([alias]).verdict().verdict).to.equal('pass');
-    aliases[alias] = 'one-outcome';
-    expect(runWithCorruptNode([alias]).checker.counts()).to.have.property('one-outcome');
   });
 });

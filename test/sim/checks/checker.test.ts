@@ -1,5 +1,4 @@
 import { expect } from 'chai';
-import { listCounts } from '../../../sim/invariants/aliases.ts';
 import { OK } from '../../../core/schema/outcomes.ts';
 import { planRecoveryPhase } from '../../../sim/generators/base/recovery-phase.ts';
 import { EXIT_CODES, type Verdict } from '../../../sim/checks/checker.ts';
@@ -41,11 +40,8 @@ const IDLE = [
   'agents-stopped',
   'agent-steps-once',
   'agent-plans-kept',
-  'agent-status-reports',
-  'load-balancing',
   'quarantine-holds',
   'directories-compared',
-  'suspicions-timed',
   'reconnection-attempts',
   'lookup-cache-fallback',
   'rates-kept',
@@ -75,10 +71,7 @@ const IDLE = [
   'uses-stopped',
   'pod-host-failover',
   'pods-served',
-  'pod-policy-enforcement',
   'deletions-confirmed',
-  'agents-admitted',
-  'jobs-run',
   'deletion-true',
   'erasure-noticed',
   'locks-enforced',
@@ -91,7 +84,6 @@ const IDLE = [
   'sealed-pods',
   'receipts-true',
   'models-whole',
-  'models-remembered',
   'copies-allowed',
   'memory-reserved',
   'last-copy-kept',
@@ -101,7 +93,6 @@ const IDLE = [
   'pulls-proceed',
   'model-chunk-serving',
   'versions-followed',
-  'model-orders-kept',
   'one-decision',
   'ballots-counted',
   'majority-rule',
@@ -120,7 +111,6 @@ const IDLE = [
   'uses-kept',
   'bills-complete',
   'storage-counted',
-  'replicas-metered',
   'steps-counted',
   'lifelines-first',
   'bills-true',
@@ -136,8 +126,6 @@ const IDLE = [
   'priority-assignment',
   'protocol-agreed',
   'demotion-honoured',
-  'trust-applied',
-  'decisions-applied',
   'api-key-revocation',
   'voucher-single-use',
   'audits-honoured',
@@ -167,7 +155,7 @@ describe('the checker', () => {
     const { world, checker } = expecting({});
     const { invariants, witnesses } = summarize(world, 'pass', [], 1, checker);
     expect(invariants).to.deep.equal(checker.counts());
-    for (const [name, { checked, violated }] of listCounts(invariants)) {
+    for (const [name, { checked, violated }] of Object.entries(invariants)) {
       if (!IDLE.includes(name)) expect(checked, name).to.be.greaterThan(0);
       expect(violated, name).to.equal(0);
     }

@@ -28,7 +28,7 @@ describe('extensions in a run', () => {
   it('keep the digest if they make the built-in choices', async () => {
     const digestOf = (text: string) => simulate(loadScenarioText(busy(text), 't.yaml')).world.digest();
     const usual = digestOf(TOWN);
-    for (const name of ['least-work', 'two-choices']) expect(digestOf(routed(name))).to.equal(usual);
+    expect(digestOf(routed('least-work'))).to.equal(usual);
     const same = await run(
       'demandModels: { x: { gap: (v) => v.usualGap, size: (v) => v } }',
       busy(demanding('x')),

@@ -1,6 +1,5 @@
 import { expect } from 'chai';
 import { simulate, summarize, World } from '../../../sim/index.ts';
-import { listCounts } from '../../../sim/invariants/aliases.ts';
 import { at, withFaults } from '../support/faulty-world.ts';
 
 describe('the summary of a simulation', () => {
@@ -11,19 +10,11 @@ describe('the summary of a simulation', () => {
       const simulation = simulate(scenario, { watchers });
       const summary = simulation.summary();
       expect(summary.membership.crashes).to.equal(1);
-      expect(listCounts(summary.invariants)).to.have.length(simulation.checker.invariants.length);
+      expect(Object.entries(summary.invariants)).to.have.length(simulation.checker.invariants.length);
       expect(summary.eventsPerSecond).to.be.above(0);
       const untimed = summarize(simulation.world, summary.verdict, summary.reasons, 0);
       expect(untimed).to.deep.equal({ ...summary, wallMs: 0, eventsPerSecond: NaN });
     }
-  });
-
-  it('repeats the counts of pods-confirmed under its alias pods-known', () => {
-    const { invariants } = simulate(scenario, { untilUs: 1 }).summary();
-    expect(invariants['pods-known']).to.deep.equal({
-      ...invariants['pods-confirmed'],
-      aliasOf: 'pods-confirmed',
-    });
   });
 
   it('does not report zeros for a world that had no checker', () => {

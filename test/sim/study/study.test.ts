@@ -42,7 +42,7 @@ describe('decision metrics', () => {
 describe('the build name', () => {
   it('changes when simulation code changes, and ignores unused files', () => {
     const folder = mkdtempSync(join(tmpdir(), 'watershed-build-'));
-    for (const name of ['core', 'formats', 'sim'])
+    for (const name of ['core', 'formats', 'migrations', 'sim'])
       cpSync(new URL(`../../../dist/${name}`, import.meta.url), join(folder, name), { recursive: true });
     const name = (): string => buildIdOf(pathToFileURL(join(folder, 'sim/')));
     writeFileSync(join(folder, 'core/left-behind.js'), 'export {};');

@@ -14,7 +14,7 @@ import { serveView, type ServedView } from '../../../viz/server.ts';
 import { HOME, podScenario } from '../../sim/support/pod-scenario.ts';
 import { startBrowser, type TestBrowser } from '../support/browser.ts';
 import { recordRun } from '../support/recorded-run.ts';
-import { upgradeFact } from '../../../viz/data/released-runs.ts';
+import { upgradeFact } from '../../../migrations/results/runs.ts';
 
 const SECOND_US = 1_000_000;
 

@@ -184,9 +184,7 @@ describe('the opening screen of a run @browser', function () {
     await follow('us-east/compute-1');
     await page.waitForSelector(`${at('reasons')}:has-text("The scenario makes it Byzantine")`);
     await page.click(`${at('verdict')} button`);
-    const tested = Object.values(summaries.get('canary')!.invariants).filter(
-      ({ checked, aliasOf }) => checked > 0 && aliasOf === undefined,
-    );
+    const tested = Object.values(summaries.get('canary')!.invariants).filter(({ checked }) => checked > 0);
     await page.waitForSelector(`${at('reasons')}:has-text("exercised ${tested.length} of")`);
   });
 

@@ -1,5 +1,4 @@
 /** The tables of settings and results that differ between two runs. */
-import { listCounts } from '../../../sim/invariants/aliases.ts';
 import type { Pair } from '../../../sim/run/divergence.ts';
 import type { Summary } from '../../../sim/record/summary.ts';
 import type { SettingDifference } from '../../../sim/scenario/differences.ts';
@@ -96,7 +95,7 @@ export function drawResults(stores: Pair<Store>): HTMLElement {
   return panelOf('results', 'Results that differ', columns, rows, legend + note);
 }
 
-/** Lists a run's results by their label. Summaries of earlier releases lack some fields. */
+/** Lists a run's results by their label. A field that the run did not record has no value. */
 function resultsOf(
   summary: Partial<Summary> & Pick<Summary, 'verdict' | 'requests'>,
   failures: Failures,
@@ -108,7 +107,8 @@ function resultsOf(
   const countAll = (label: (key: string) => string, counts: Readonly<Record<string, number>> = {}): void =>
     Object.entries(counts).forEach(([key, value]) => count(label(key), value));
   const { requests } = summary;
-  for (const [name, { violated }] of listCounts(summary.invariants)) count(`Violations of ${name}`, violated);
+  for (const [name, { violated }] of Object.entries(summary.invariants ?? {}))
+    count(`Violations of ${name}`, violated);
   measure('Simulated time', (summary.simulatedUs ?? 0) / 1_000_000, 's');
   count('Requests', requests.total);
   const ended = requests.total - requests.open;

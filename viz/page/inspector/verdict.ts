@@ -1,5 +1,4 @@
 import { describePieces } from '../../../sim/base/stream-pieces.ts';
-import { listCounts } from '../../../sim/invariants/aliases.ts';
 import { formatCount } from '../../words/clock.ts';
 import { element, headingOf, messageOf, textOf } from '../elements.ts';
 import { drawEvent } from '../event-rows.ts';
@@ -17,7 +16,7 @@ export function titleOfVerdict({ summary }: Store, name: string): string {
 export function drawVerdict(store: Store, name: string): HTMLElement[] {
   const { summary, happenings } = store;
   if (summary === null) return [paragraphOf('This run has no verdict, because it did not finish.')];
-  const all: Counted[] = listCounts(summary.invariants);
+  const all: Counted[] = Object.entries(summary.invariants ?? {});
   const violations = happenings.filter(({ kind }) => kind === 'violation');
   const chosen = all.find(([one]) => one === name);
   if (chosen !== undefined) {

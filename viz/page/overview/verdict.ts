@@ -1,4 +1,3 @@
-import { listCounts } from '../../../sim/invariants/aliases.ts';
 import { isMisbehaving } from '../../words/byzantine.ts';
 import { formatClock } from '../../words/clock.ts';
 import { labelOfCluster } from '../../words/sentences.ts';
@@ -91,7 +90,7 @@ function linkNames({ header }: Evidence, text: string, request: string | undefin
 /** Says how many invariants the run exercised, and names the guarantees that matter most to it. */
 export function describeChecks({ header, summary }: Evidence, relevant: readonly string[]): Phrase {
   if (summary === null) return say`The run did not finish, so it has no verdict.`;
-  const all = listCounts(summary.invariants);
+  const all = Object.entries(summary.invariants ?? {});
   const tested = all.filter(([, { checked }]) => checked > 0);
   const count = { text: `${tested.length} of ${all.length} invariants`, subject: VERDICT };
   const failed = tested.filter(([, { violated }]) => violated > 0).map(([name]) => invariantLink(name));

@@ -126,22 +126,22 @@ export class StorageMeteringCheck extends Guarantee {
   }
 }
 
-export function hasStoragePrice({ scenario }: World, cluster: number): boolean {
+function hasStoragePrice({ scenario }: World, cluster: number): boolean {
   return (
     scenario.clusters[cluster].economy?.tariffs.some(({ storageMicros }) => storageMicros !== undefined) ===
     true
   );
 }
 
-export function bytesIn({ versions }: PodCopy): number {
+function bytesIn({ versions }: PodCopy): number {
   return versions.reduce((sum, version) => sum + sizeOf(version), 0);
 }
 
-export function mibHoursOf({ scenario }: World, bytes: number): number {
+function mibHoursOf({ scenario }: World, bytes: number): number {
   return Math.ceil((bytes / MIB) * (scenario.parameters.billingDayUs / HOUR_US));
 }
 
-export function podsOf({ podOwners }: World, cluster: number): OwnedPod[] {
+function podsOf({ podOwners }: World, cluster: number): OwnedPod[] {
   return podOwners.pods.filter(({ owner }) => podOwners.clusterOf(owner) === cluster);
 }
 

@@ -9,14 +9,8 @@ import { recordsOf } from '../../../../core/economy/ledger/accounts.ts';
 import { LEDGER_GOSSIP } from '../../../../core/economy/ledger/gossip.ts';
 import { nameOf } from '../../../../core/economy/ledger/names.ts';
 import { findKeepers } from '../../../../core/economy/usage/account-status.ts';
-import {
-  USES_PAGE,
-  USES_QUERY,
-  usesPageShape,
-  type UsesPage,
-} from '../../../../core/economy/usage/queries.ts';
+import { USES_PAGE, USES_QUERY, type UsesPage } from '../../../../core/economy/usage/queries.ts';
 import { USES_PUSH } from '../../../../core/economy/usage/replication.ts';
-import { writeDocument } from '../../../../core/kernel/document-codec.ts';
 import { hasLeft } from '../../../../core/membership/affiliation.ts';
 import { JOIN, LEAVE } from '../../../../core/schema/kinds.ts';
 import { archiveWrites } from '../../../../sim/devices/archive.ts';
@@ -31,8 +25,8 @@ const statusAt = (rig: Rig, name: string): BillingStatus =>
 const markedIn = (rig: Rig): string[] => GATEWAYS.filter((name) => statusAt(rig, name).gap !== null);
 const countAt = (rig: Rig, name: string, user = 'ann'): number => usesAt(rig.node(name), rig.peer(user)).size;
 
-function readPage(rig: Rig, gateway: string, wantsCompleteness: true | null = true): UsesPage {
-  const query = { subscriber: null, after: null, wantsCompleteness };
+function readPage(rig: Rig, gateway: string): UsesPage {
+  const query = { subscriber: null, after: null };
   rig.deliver(envelopeOf(USES_QUERY, rig.peer('ann'), rig.peer(gateway), query, { n: 99 }));
   rig.pump();
   return rig.mail.findLast(({ kind }) => kind === USES_PAGE)!.body as UsesPage;
@@ -153,7 +147,7 @@ describe('a gateway that may be behind', () => {
     expect(markedIn(rig)).to.deep.equal([]);
   });
 
-  it('R2-12: marks its bills while another gateway ignores its questions, as earlier releases do', () => {
+  it('R2-12: marks its bills while another gateway ignores its questions', () => {
     const [rig, [keeper, other]] = start();
     rig.drops = ({ kind, to }) => kind === CATCH_UP && to === rig.peer(other);
     rig.advance(20 * SECOND_US);
@@ -233,13 +227,5 @@ describe('a gateway that may be behind', () => {
   it('marks the pages of an account that it does not keep', () => {
     const [rig, [, , third]] = start();
     expect(readPage(rig, third).isIncomplete).to.equal(true);
-  });
-
-  it('adds no bytes to a page for a caller of an earlier release', () => {
-    const [rig, [, , third]] = start();
-    const [plain, marked] = ([null, true] as const).map((wants) =>
-      writeDocument(rig.cast, usesPageShape, readPage(rig, third, wants)),
-    );
-    expect(marked).to.equal(`${plain}\x01\x01`);
   });
 });

@@ -239,7 +239,7 @@ describeLong("agents that read their owner's pods, over HTTP", function () {
       ],
       [() => agents.send({ ...signed, plan: { ...plan, consent: null } }), 'CONSENT_REQUIRED', /the owner/],
       [
-        () => agents.send({ plan, texts: [] }),
+        () => agents.send({ ...signed, texts: [] }),
         'BAD_REQUEST',
         /texts: a text that the plan refers to is missing/,
       ],
@@ -282,7 +282,7 @@ describeLong("agents that read their owner's pods, over HTTP", function () {
       console.log = console.error = (line: string) => void output.push(line);
       try {
         return [
-          await runPodVerb(verb, { at: nodeOf('france/front').url, owner }, words).catch(reportError),
+          await runPodVerb(verb, { federation: nodeOf('france/front').url, owner }, words).catch(reportError),
           output,
         ];
       } finally {

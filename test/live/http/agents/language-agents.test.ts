@@ -2,9 +2,7 @@
 import { readdirSync, readFileSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect } from 'chai';
-import { locksOf } from '../../../../core/consent/agent-proposal.ts';
-import { refOf } from '../../../../live/http/agents/agent-documents.ts';
-import { hashBytes, openIdentity, signHash } from '../../../../live/base/identity.ts';
+import { hashBytes, openIdentity } from '../../../../live/base/identity.ts';
 import { PodAgents, type AgentDetails } from '../../../../live/client/pod-agents.ts';
 import { PodOwner } from '../../../../live/client/pod-owner.ts';
 import { startFederation, type Federation } from '../../../../live/pilot/federation.ts';
@@ -117,27 +115,6 @@ describe('agents with a language model', function () {
       );
     expect(holding(SUMMARISE), 'the search finds the stored plan').not.to.deep.equal([]);
     for (const text of [TEXT, summary, JSON.stringify(summary)]) expect(holding(text)).to.deep.equal([]);
-  });
-
-  it('runs a plan of version 0.1.0, which has no salt and no result key', async () => {
-    const { plan: signed, texts } = await agents.sign({
-      ...CONSENT,
-      steps: [{ model: CHAT, text: 'Hello', maxTokens: 20 }],
-    });
-    const [proposal, prompt] = texts.map((text) => refOf(Buffer.from(text)));
-    const plan = {
-      ...signed.plan,
-      proposal: proposal!,
-      steps: [{ ...signed.plan.steps[0]!, prompt: prompt! }],
-    };
-    const { terms, understanding, authorisation } = locksOf(ann.ids, plan, ann.peer);
-    const understood = signHash(ann.identity, understanding);
-    const authorised = signHash(ann.identity, authorisation);
-    const begun = await agents.send({
-      plan: { ...signed, plan, consent: { ...terms, understood, authorised } },
-      texts,
-    });
-    expect((await ended(begun.agent)).results).to.deep.equal([(await answerTo('Hello'))['answer']]);
   });
 
   it('R6.1-2: refuses to run outside the pod’s region', async () => {

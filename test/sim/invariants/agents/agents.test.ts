@@ -5,17 +5,13 @@ import {
   AGENT,
   AGENT_STATE,
   AGENT_STOP,
-  AGENTS_FOUND,
   INFER,
   INFERRED,
   RUN,
   STEP_RESULT,
   STORE,
-  ANSWER,
-  REFUSED,
 } from '../../../../core/schema/kinds.ts';
 import { AgentPlanExecutionCheck } from '../../../../sim/invariants/agents/plan-execution.ts';
-import { AgentStatusReportsCheck } from '../../../../sim/invariants/agents/status-reports.ts';
 import { AgentStepResultsCheck } from '../../../../sim/invariants/agents/step-results.ts';
 import { AgentConsentCheck } from '../../../../sim/invariants/agents/consent.ts';
 import { AgentStopCheck } from '../../../../sim/invariants/agents/stop.ts';
@@ -23,8 +19,6 @@ import type { OwnedAgent } from '../../../../sim/people/agents/owned-agent.ts';
 import { testEnvelope, type TestEnvelope } from '../../../support/test-envelope.ts';
 import { FRANCE_COMPUTE, FRANCE_FRONT, createStage, US_COMPUTE } from '../stage.ts';
 import { outOfSyncAgents } from '../../../../sim/checks/unmet-agents.ts';
-import { AgentAdmissionCheck } from '../../../../sim/invariants/agents/admission.ts';
-import { JobExecutionCheck } from '../../../../sim/invariants/requests/job-execution.ts';
 
 const SECOND_US = 1_000_000;
 
@@ -116,24 +110,12 @@ describe('agent invariants', () => {
     expect(invariant.breaches[0].what).to.match(/answers a stop request with a running agent/);
   });
 
-  it('agents-stopped and agents-admitted detect a step that starts or stays queued after its agent has ended', () => {
+  it('agents-stopped detects a step that starts after its agent has ended', () => {
     const { world, lineage, asked, sent, infer } = setAgents();
     const invariant = new AgentStopCheck(lineage);
-    const queues = new AgentAdmissionCheck(lineage);
-    const { node } = world.machines[FRANCE_COMPUTE];
-    const store = (state: number): number => {
-      const agent = { owner: asked.owner, ownerBoot: 0, n: asked.n, state } as never;
-      const body = { writes: [{ key: 'agent/', record: recordOf({ agent }) }] };
-      for (const one of [invariant, queues])
-        one.onSent(world, sent(asked, { kind: STORE, from: FRANCE_COMPUTE, to: DISK, body }));
-      return queues.violated;
-    };
-    const job = { isStarted: false, origin: asked.owner, originBoot: 0, n: asked.n };
-    node.compute = { jobs: [job] } as never;
-    expect([store(0), store(3)]).to.deep.equal([0, 1]);
-    expect(queues.breaches[0].what).to.match(
-      /a step is still queued at france\/compute after the agent has ended/,
-    );
+    const agent = { owner: asked.owner, ownerBoot: 0, n: asked.n, state: 3 } as never;
+    const body = { writes: [{ key: 'agent/', record: recordOf({ agent }) }] };
+    invariant.onSent(world, sent(asked, { kind: STORE, from: FRANCE_COMPUTE, to: DISK, body }));
     invariant.onSent(world, infer(asked, FRANCE_COMPUTE));
     expect(invariant.violated, 'in the same step').to.equal(0);
     world.events++;
@@ -193,13 +175,6 @@ describe('agent invariants', () => {
     };
     put({});
     expect(run()).to.equal('');
-    const attempts = new AgentAdmissionCheck(lineage);
-    host.node.agents!.agents.get(asked.owner, 0, asked.n)!.tries = 1;
-    for (const body of [spec, spec])
-      attempts.onSent(world, sent(asked, { kind: RUN, from: host.index, to: host.index, body }));
-    expect(attempts.breaches.map(({ what }) => what).join()).to.match(
-      /^[^,]*counts 1 attempts for a step that it ran 2 times$/,
-    );
     expect(run({ model: 'b' })).to.match(/differs from step 1/);
     expect(run({ allowedRegions: ['americas'] })).to.match(/differs from step 1/);
     Object.assign(asked.plan.plan, { budgetTokens: 1 });
@@ -237,148 +212,18 @@ describe('agent invariants', () => {
     host.disk.records.delete(key);
     expect(run()).to.match(/an agent that is not on its disk/);
   });
-
-  it('agent-status-reports detects reports that differ from the disk, and a stop that was never requested', () => {
-    const { world, lineage, asked, sent } = setAgents();
-    const key = `agent/${world.identities.idOf(asked.owner)}/0/${asked.n}`;
-    const host = world.machines.find(({ disk }) => disk.records.has(key))!;
-    const kept = host.disk.records.get(key)!.agent!;
-    const state = { ...asked.state!, host: host.index };
-    for (const other of host.disk.records.keys())
-      if (other.startsWith('agent/') && other !== key) host.disk.records.delete(other);
-    const invariant = new AgentStatusReportsCheck(lineage);
-    const tell = (kind: number, body: object): string => {
-      const before = invariant.violated;
-      invariant.onSent(world, sent(asked, { kind, from: host.index, to: FRANCE_FRONT, body }));
-      return invariant.violated === before ? '' : invariant.breaches.at(-1)!.what;
-    };
-    expect(tell(AGENT_STATE, state)).to.equal('');
-    expect(
-      tell(AGENTS_FOUND, { by: host.index, asked: [], agents: [{ ...state, step: 0, state: 0 }] }),
-    ).to.match(/in a state that is not on its disk/);
-    expect(tell(AGENTS_FOUND, { by: host.index, asked: [], agents: [state] })).to.equal('');
-    expect(tell(AGENTS_FOUND, { by: host.index, asked: [], agents: [] })).to.match(
-      /omits the agent from its owner/,
-    );
-    const result = { host: host.index, step: 0, used: [], ...kept.results[0] };
-    expect(tell(STEP_RESULT, result)).to.equal('');
-    expect(tell(STEP_RESULT, { ...result, generatedTokens: 7 })).to.match(
-      /result of step 1 before it is on disk/,
-    );
-    // The host restarts with one result on disk and continues with the next step.
-    const next = { agent: { ...kept, results: [...kept.results, ...kept.results] } as never };
-    const goOn = (isSentAgain: boolean): string => {
-      host.startCount++;
-      host.disk.records.set(key, recordOf({ agent: kept as never }));
-      invariant.onTick(world);
-      host.disk.records.set(key, recordOf(next));
-      if (isSentAgain) tell(STEP_RESULT, result);
-      return tell(STEP_RESULT, { ...result, step: 1 });
-    };
-    expect(goOn(true)).to.equal('');
-    expect(goOn(false)).to.match(/does not resend the last result/);
-    host.disk.records.set(key, recordOf({ agent: { ...kept, state: 2 } as never }));
-    expect(tell(AGENT_STATE, { ...state, state: 2 })).to.match(/reports that the owner stopped the agent/);
-    const stop = (isRevoked: boolean): void =>
-      invariant.onSent(
-        world,
-        sent(asked, { kind: AGENT_STOP, from: asked.owner, to: FRANCE_FRONT, body: { isRevoked } }),
-      );
-    stop(true);
-    expect(tell(AGENT_STATE, { ...state, state: 2 }), 'it was revoked').to.match(
-      /the owner stopped the agent/,
-    );
-    stop(false);
-    expect(tell(AGENT_STATE, { ...state, state: 2 })).to.equal('');
-  });
 });
 
-describe('agent admission and job execution invariants', () => {
+describe('the recovery of agents', () => {
   let stage: ReturnType<typeof setAgents>;
   before(() => {
     stage = setAgents();
   });
-  const reported = ({ breaches }: { breaches: readonly { what: string }[] }): string =>
-    breaches.map(({ what }) => what).join('\n');
 
   it('the recovery check reports an owner who was not notified that an agent ended', () => {
     const { world, asked } = stage;
     expect(outOfSyncAgents(world, world.machines)).to.deep.equal([]);
     asked.endedUs = 0;
     expect(outOfSyncAgents(world, world.machines).join()).to.match(/has ended, but its owner lacks/);
-  });
-
-  it('agents-admitted detects an agent admitted without consent or rejected without cause', () => {
-    const { world, lineage, asked, unasked, sent } = stage;
-    const key = (agent: OwnedAgent): string => `agent/${world.identities.idOf(agent.owner)}/0/${agent.n}`;
-    const answer = (agent: OwnedAgent, kind: number, body: object): string => {
-      const invariant = new AgentAdmissionCheck(lineage);
-      world.machines[FRANCE_COMPUTE].disk.records.delete(key(agent));
-      agent.plan = {
-        ...agent.plan,
-        beginByWallUs: 2 ** 52,
-        plan: { ...agent.plan.plan, untilWallUs: 2 ** 52 },
-      };
-      invariant.onHandled(world, sent(agent, { kind: AGENT, from: FRANCE_FRONT, to: FRANCE_COMPUTE }));
-      invariant.onSent(world, sent(agent, { kind, from: FRANCE_COMPUTE, body }));
-      expect(invariant.checked).to.equal(1);
-      return reported(invariant);
-    };
-    const take = (agent: OwnedAgent): string => answer(agent, STORE, { writes: [{ key: key(agent) }] });
-    expect([take(asked), answer(unasked, REFUSED, { code: 7 })]).to.deep.equal(['', '']);
-    expect(take(unasked)).to.match(/should have rejected it with error 7/);
-    expect(answer(asked, REFUSED, { code: 3 })).to.match(/with error 3 without cause/);
-  });
-
-  it('agents-admitted detects a host without a timer for an active agent', () => {
-    const { world, lineage, asked } = stage;
-    const { agents } = world.machines[FRANCE_COMPUTE].node.agents!;
-    const invariant = new AgentAdmissionCheck(lineage);
-    invariant.onTick(world);
-    expect([invariant.checked, invariant.violated]).to.deep.equal([1, 0]);
-    agents.get(asked.owner, 0, asked.n)!.isChanged = true;
-    for (const { key } of agents.entries()) agents.deadlines.set(key, 2 ** 50);
-    invariant.onTick(world);
-    expect(reported(invariant)).to.match(/compute has no timer early enough/);
-  });
-
-  it('jobs-run detects reordered, altered or excess jobs, an idle slot and a misreported answer', () => {
-    const { world, lineage, asked, sent } = stage;
-    const { node, spec } = world.machines[FRANCE_COMPUTE];
-    const [want] = asked.plan.plan.steps;
-    const jobs = [1, 2].map((number) => ({ number, want, priority: 0, isStarted: false, fetches: [] }));
-    node.compute = { jobs } as never;
-    const infer = { ...want, contexts: [] };
-    const begin = (numbers: number[], changes: object = {}): JobExecutionCheck => {
-      const invariant = new JobExecutionCheck(lineage);
-      for (const n of numbers)
-        invariant.onSent(
-          world,
-          sent(asked, { kind: INFER, from: FRANCE_COMPUTE, n, body: { ...infer, ...changes } }),
-        );
-      return invariant;
-    };
-    expect(reported(begin([1]))).to.equal('');
-    expect(reported(begin([2]))).to.match(/starts a job before an earlier one/);
-    expect(reported(begin([1], { maxTokens: 9 }))).to.match(/runs a job that differs from the request/);
-    expect(reported(begin([1], { contexts: [want.prompt] }))).to.match(
-      /data that differs from the job’s pods/,
-    );
-    expect(reported(begin(Array.from({ length: spec.slots + 1 }, (_, i) => i + 3)))).to.match(/jobs at once/);
-    const answer = (changes: object): string => {
-      const invariant = begin([1]);
-      const made = { generatedTokens: 1, computedUs: 5 };
-      const id = { originBoot: node.bootCount, n: 1 };
-      invariant.onHandled(
-        world,
-        sent(asked, { kind: INFERRED, from: ACCELERATOR, to: FRANCE_COMPUTE, ...id, body: made }),
-      );
-      const { region, cluster } = spec;
-      const body = { ...made, contextTokens: want.contextTokens, region, cluster, ...changes };
-      invariant.onSent(world, sent(asked, { kind: ANSWER, from: FRANCE_COMPUTE, body }));
-      return reported(invariant);
-    };
-    expect(answer({})).to.equal('');
-    expect(answer({ generatedTokens: 2 })).to.match(/misreports how or where an answer/);
   });
 });

@@ -63,12 +63,4 @@ describe('pod storage metering', () => {
       expect(breaches[0]?.what).to.match(reported);
     }
   });
-
-  it('violates replicas-metered if one host stops metering', () => {
-    const onStep = ({ machines }: World, { node }: Machine): void => {
-      if (node === machines[0].node) Object.assign(node.features, { storage: null });
-    };
-    const { checker } = simulate(load(SCENARIO), { watchers: [{ onStep }] });
-    expect(checker.breaches()[0]).to.include({ invariant: 'replicas-metered' });
-  });
 });

@@ -5,7 +5,6 @@ import { simulate } from '../../../../sim/run/simulate.ts';
 import { AppointedCouncilCheck } from '../../../../sim/invariants/governance/appointed-council.ts';
 import { decisionsOf } from '../../../../sim/invariants/governance/decision-logs.ts';
 import { load } from '../../support/scenario-text.ts';
-import { runSeed } from '../../../../sim/fuzz/fuzz.ts';
 
 const TEXT = readFileSync('scenarios/small-council.yaml', 'utf8');
 
@@ -25,10 +24,6 @@ describe('an appointed council in a scenario', () => {
       return invariant.violated;
     });
     expect(violations).to.deep.equal([0, 1, 1]);
-  }).timeout(30_000);
-
-  it('decisions-applied accepts a clock that is set back while a cluster joins the council', () => {
-    expect(runSeed(load(TEXT), 15).failure).to.equal(null);
   }).timeout(30_000);
 
   it('refuses seats and rules that cannot take effect', () => {

@@ -15,7 +15,6 @@ import { CouncilSeatsCheck } from '../../../../sim/invariants/governance/council
 import { ValidatorLivenessCheck } from '../../../../sim/invariants/governance/validator-liveness.ts';
 import { ValidatorSafetyCheck } from '../../../../sim/invariants/governance/validator-safety.ts';
 import { BallotCountCheck } from '../../../../sim/invariants/governance/ballot-count.ts';
-import { AppliedSettingsCheck } from '../../../../sim/invariants/governance/applied-settings.ts';
 import type { DecisionReader } from '../../../../sim/people/governance/decision-reader.ts';
 import { Voters } from '../../../../sim/people/governance/voters.ts';
 import { because } from '../../../../core/wording/reason.ts';
@@ -53,14 +52,10 @@ describe('governance invariants', () => {
       const { chain } = archive;
       const look = (changes: Partial<typeof chain>): string => {
         archive.chain = read.chain = { ...chain, ...changes };
-        const [shown, held] = [CharterRulesCheck, AppliedSettingsCheck].map((Check) => {
-          const invariant = new Check(new Lineage());
-          invariant.onTick(decided.world);
-          return invariant.breaches.map(({ what }) => what.replace(/^[^,]+/, '')).join();
-        });
+        const invariant = new CharterRulesCheck(new Lineage());
+        invariant.onTick(decided.world);
         archive.chain = read.chain = chain;
-        expect(held, 'decisions-applied').to.equal(shown);
-        return shown!;
+        return invariant.breaches.map(({ what }) => what.replace(/^[^,]+/, '')).join();
       };
       expect(look({})).to.equal('');
       expect(look({ electorate: chain.electorate.slice(1) })).to.include('has an electorate of 3');
@@ -416,40 +411,6 @@ describe('governance invariants', () => {
     expect(look(value)).to.deep.equal([]);
     expect(look(9)[0]).to.include(`reports ${name} = 9, but ${value} is in force`);
     expect(look(null)[0]).to.include(`but ${value} is in force`);
-  });
-
-  it('decisions-applied detects a node whose settings differ from the decided values', () => {
-    const { world } = setDecided();
-    const invariant = new AppliedSettingsCheck(new Lineage());
-    const look = (): number => {
-      invariant.onTick(world);
-      world.nowUs += 3_000_000;
-      invariant.onTick(world);
-      return invariant.violated;
-    };
-    expect([look(), invariant.checked > 0]).to.deep.equal([0, true]);
-    const { node } = world.machines[1]!;
-    node.config = { ...node.config, parameters: { ...node.config.parameters, retries: 9 } };
-    expect(look()).to.be.greaterThan(0);
-    node.config = { ...node.config, genesis: { ...node.config.genesis, threshold: 4 } };
-    look();
-    expect(invariant.breaches.at(-1)!.what).to.include('outdated admission rule of 4 of 4 operators');
-  });
-
-  it('decisions-applied detects a node that ignores a setting from its operator', () => {
-    const { world } = setDecided();
-    const invariant = new AppliedSettingsCheck(new Lineage());
-    const { node } = world.machines[1]!;
-    const look = (value: number): string[] => {
-      node.features = { ...node.features, settings: { changed: [{ name: 'gossipNodes', value }] } };
-      invariant.onTick(world);
-      world.nowUs += 3_000_000;
-      invariant.onTick(world);
-      return invariant.breaches.map(({ what }) => what);
-    };
-    const { gossipNodes } = node.config.parameters;
-    expect(look(gossipNodes)).to.deep.equal([]);
-    expect(look(9)[0]).to.include(`uses gossipNodes = ${gossipNodes}, but its operator set 9`);
   });
 
   it('protocol-agreed detects a capability that is enabled too early or not at all', () => {

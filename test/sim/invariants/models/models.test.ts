@@ -13,14 +13,12 @@ import {
   STORE,
 } from '../../../../core/schema/kinds.ts';
 import { refOfChunk } from '../../../../core/models/local-copies.ts';
-import type { ModelNews } from '../../../../core/schema/model-bodies.ts';
 import { modelNewsOf } from '../../../support/publisher.ts';
 import { wipeDisk } from '../../../../sim/devices/disk.ts';
 import { ContentReferencesCheck } from '../../../../sim/invariants/runtime/content-references.ts';
 import type { Invariant } from '../../../../sim/invariants/support/invariant.ts';
 import { ModelResidencyCheck } from '../../../../sim/invariants/models/model-residency.ts';
 import { LastCopyCheck } from '../../../../sim/invariants/models/last-copy.ts';
-import { CatalogPersistenceCheck } from '../../../../sim/invariants/models/catalog-persistence.ts';
 import { ModelIntegrityCheck } from '../../../../sim/invariants/models/integrity.ts';
 import { ModelRevocationCheck } from '../../../../sim/invariants/models/revocation.ts';
 import { Lineage } from '../../../../sim/checks/lineage.ts';
@@ -76,67 +74,6 @@ describe('models-whole', () => {
     ];
     expect(invariant.violated).to.equal(reasons.length);
     reasons.forEach((reason, i) => expect(reported(invariant)[i]).to.match(reason));
-  });
-});
-
-describe('models-remembered', () => {
-  it('detects model state that differs between memory and disk', () => {
-    const world = createModelWorld();
-    const invariant = new CatalogPersistenceCheck(new Lineage());
-    const look = (seconds: number): void => {
-      for (let i = 0; i < seconds; i++) {
-        world.run(world.nowUs + 1e6);
-        invariant.onTick(world);
-      }
-    };
-    look(12);
-    expect(invariant.checked).to.be.above(2);
-    expect(reported(invariant)).to.deep.equal([]);
-    world.machines[FIRST].node.models!.currents.get('m')!.isWanted = false;
-    look(4);
-    expect(reported(invariant)).to.deep.equal([
-      'france/first differs from its disk about the version of m that it runs',
-    ]);
-    const { currents, held } = world.machines[SECOND].node.models!;
-    Object.assign(currents.get('m')!, { isTrial: true, previous: 'another' });
-    look(4);
-    expect(reported(invariant)[1]).to.equal(
-      'france/second tries a version of m but has erased the previous one',
-    );
-    Object.assign(currents.get('m')!, { isTrial: false, previous: '' });
-    held.clear();
-    const other = new CatalogPersistenceCheck(new Lineage());
-    for (let i = 0; i < 4; i++) other.onTick(world);
-    expect(reported(other).join()).to.match(
-      /second differs from its disk about a version that it has erased/,
-    );
-  });
-});
-
-describe('models-remembered for gossip', () => {
-  it('detects a node that ignores a new channel pointer, version, withdrawal or verdict', () => {
-    const world = createModelWorld();
-    const invariant = new CatalogPersistenceCheck(new Lineage());
-    const { registry } = world.machines[FIRST].node.models!;
-    const published = world.library!.versionOf('m', 2);
-    const tell = (news: Partial<ModelNews>): string => {
-      const before = invariant.violated;
-      const body = modelNewsOf(news);
-      invariant.onHandled(world, sent({ kind: MODEL_NEWS, from: SECOND, to: FIRST, body }));
-      invariant.onStep(world, world.machines[FIRST]);
-      return invariant.violated === before ? '' : reported(invariant).at(-1)!;
-    };
-    const pointer = registry.channels.get('m')!;
-    const entries = [...registry.entries.values()];
-    const verdict = { id: published.id, judge: SECOND, isGood: false, signature: '' };
-    expect(tell({ entries, channels: [pointer] })).to.equal('');
-    expect(tell({ verdicts: [{ ...verdict, isGood: true }] })).to.match(/is told that a version is good/);
-    expect(tell({ entries: [{ ...entries[0], signature: 'another' }] })).to.match(/is told of a version/);
-    const channels = [{ ...pointer, sequence: pointer.sequence + 1 }];
-    expect(tell({ channels })).to.match(/is told which version of m is to run/);
-    const withdrawals = [world.library!.withdraw(published, 2 ** 40)];
-    expect(tell({ withdrawals })).to.match(/is told that a version is withdrawn/);
-    expect(tell({ verdicts: [verdict] })).to.match(/is told that a version is bad/);
   });
 });
 

@@ -2,7 +2,6 @@ import { expect } from 'chai';
 import {
   REFUSED,
   LEASED,
-  POD_COPY,
   POD_DELETE,
   POD_DELETED,
   POD_FOUND,
@@ -21,11 +20,10 @@ import {
   divergentReplicas,
 } from '../../../../sim/checks/unmet-pods.ts';
 import { DeletionProtocolCheck } from '../../../../sim/invariants/pods/policy/deletion-protocol.ts';
-import { PolicyEnforcementCheck } from '../../../../sim/invariants/pods/policy/policy-enforcement.ts';
 import { ReadResultsCheck } from '../../../../sim/invariants/pods/access/read-results.ts';
 import { UsagePrivacyCheck } from '../../../../sim/invariants/pods/access/usage-privacy.ts';
 import { recordOf } from '../../../../core/schema/disk-records.ts';
-import { copyOn, policiesOn } from '../../../../sim/invariants/support/stored-data.ts';
+import { copyOn } from '../../../../sim/invariants/support/stored-data.ts';
 
 const FRONT = 0;
 const HOSTS = [1, 2, 3];
@@ -88,21 +86,6 @@ describe('pod invariants in a healthy cluster', () => {
     };
     expect(turnAfter(901, SOON_US)).to.equal('');
     expect(turnAfter(902, 6_000_000)).to.match(/front takes 6000000 µs for a read/);
-  });
-
-  it('pod-policy-enforcement detects a replica sent to a host whose trust level is too low', () => {
-    const { world, pod, say } = stage;
-    const bring = (attestedTrust: number): string => {
-      const invariant = new PolicyEnforcementCheck(new Lineage());
-      Object.assign(world.machines[2].spec, { attestedTrust });
-      const copy = copyOn(world.machines[1], pod.id);
-      invariant.onSent(world, say(POD_COPY, 1, 2, { policy: pod.policies[0].document, copy }));
-      return reported(invariant);
-    };
-    expect(bring(2)).to.match(
-      /host-1 sends a replica of a pod to france\/host-2, which is not trusted enough/,
-    );
-    expect(bring(4)).to.equal('');
   });
 
   it('deletions-confirmed detects a certificate with a confirmation that is missing or from a previous boot', () => {
@@ -173,20 +156,6 @@ describe('pod invariants in a healthy cluster', () => {
     };
     expect(refuse(NO_CAPABLE_NODE, false)).to.match(/host-1 reveals its status/);
     expect(refuse(NO_CAPABLE_NODE, true)).to.equal('');
-  });
-
-  it('pod-policy-enforcement detects a stored policy or deletion that the owner never signed', () => {
-    const { world, pod, say } = stage;
-    const metadata = policiesOn(world.machines[1], pod.id)!;
-    const violations = [{}, { deletion: {} }, { policy: { signature: 'forged' } }].map((change) => {
-      const invariant = new PolicyEnforcementCheck(new Lineage());
-      invariant.onSent(
-        world,
-        say(STORE, 1, DISK, { writes: [{ record: { podLaw: { ...metadata, ...change } } }] }),
-      );
-      return invariant.violated;
-    });
-    expect(violations).to.deep.equal([0, 1, 1]);
   });
 
   it('the recovery check reports hosts that differ in a pod’s metadata or versions', () => {

@@ -8,19 +8,15 @@ import { simulate } from '../../../../sim/run/simulate.ts';
 import { AdmissionProtocolCheck } from '../../../../sim/invariants/membership/admission-protocol.ts';
 import { BridgeSessionsCheck } from '../../../../sim/invariants/federation/bridge-sessions.ts';
 import { LEFT, updatesOf } from '../../../../sim/invariants/support/node-conditions.ts';
-import { BridgeRetriesCheck } from '../../../../sim/invariants/federation/bridge-retries.ts';
 import { DirectoryAntiEntropyCheck } from '../../../../sim/invariants/discovery/directory-anti-entropy.ts';
 import type { Invariant } from '../../../../sim/invariants/support/invariant.ts';
 import { GracefulLeaveCheck } from '../../../../sim/invariants/membership/graceful-leave.ts';
 import { LevelAssignmentCheck } from '../../../../sim/invariants/trust/level-assignment.ts';
 import { ReconnectionCheck } from '../../../../sim/invariants/membership/reconnection.ts';
-import { MemberGossipCheck } from '../../../../sim/invariants/membership/gossip.ts';
 import { JoinAndLeaveCheck } from '../../../../sim/invariants/membership/join-and-leave.ts';
 import { PeeringUpdatesCheck } from '../../../../sim/invariants/federation/peering-updates.ts';
 import { LookupCacheCheck } from '../../../../sim/invariants/discovery/lookup-cache.ts';
 import { ForwardingCheck } from '../../../../sim/invariants/requests/forwarding.ts';
-import { TimeoutsCheck } from '../../../../sim/invariants/requests/timeouts.ts';
-import { SuspicionTimeoutCheck } from '../../../../sim/invariants/membership/suspicion-timeout.ts';
 import type { Machine } from '../../../../sim/world/machine.ts';
 import type { Watcher } from '../../../../sim/world/watcher.ts';
 import type { World } from '../../../../sim/world/world.ts';
@@ -149,12 +145,6 @@ function holding<Part extends object>(
   };
 }
 
-const later = ({ items }: { items: { incarnation: number }[] }) => ({
-  items: items.map((one) => ({ ...one, incarnation: one.incarnation + 1 })),
-});
-const refusing = (one: Envelope): TestEnvelope =>
-  one.kind === kinds.WORKING ? { ...one, kind: kinds.REFUSED, body: { code: 2, struck: [] } } : one;
-
 /** Hides all but the first `most` goodbye messages of the newcomer. */
 function goodbyes(most: number): Lie {
   const isGoodbye = ({ kind, from, body }: Envelope) =>
@@ -165,14 +155,6 @@ function goodbyes(most: number): Lie {
 }
 
 const CASES: readonly (readonly [new (lineage: Lineage) => Invariant, Lie, RegExp])[] = [
-  [MemberGossipCheck, { handled: saying(kinds.GOSSIP, later) }, /keeps an older state/],
-  [MemberGossipCheck, unsent(kinds.MEMBERS), /has a different member table but does not send it/],
-  [MemberGossipCheck, unsent(kinds.STORE), /does not store its member list/],
-  [
-    SuspicionTimeoutCheck,
-    holding(DOOR, (node) => node.membership?.suspicions[0], { dueUs: 999 * S }),
-    /suspects .* µs instead of/,
-  ],
   [
     ReconnectionCheck,
     { sent: (one) => (one.from === US_COMPUTE ? null : one) },
@@ -221,16 +203,6 @@ const CASES: readonly (readonly [new (lineage: Lineage) => Invariant, Lie, RegEx
     /its own cluster, as if it were second-hand/,
   ],
   [PeeringUpdatesCheck, unsent(kinds.PEERING), /does not forward a peering update/],
-  [BridgeRetriesCheck, { sent: refusing }, /rejects a request that its peering allows/],
-  [
-    BridgeRetriesCheck,
-    {
-      handled: saying<kinds.Cross>(kinds.CROSS, ({ want }) => ({
-        want: { ...want, allowedRegions: ['americas'] },
-      })),
-    },
-    /without trying us-east\/front/,
-  ],
   [
     ForwardingCheck,
     { sent: saying<kinds.Cross>(kinds.CROSS, () => ({ priority: 1 })) },
@@ -241,7 +213,6 @@ const CASES: readonly (readonly [new (lineage: Lineage) => Invariant, Lie, RegEx
     holding(DOOR, (node) => node.gateway?.searcher.searches.entries().at(-1), { bridges: [] }),
     /but omits france\/\w+/,
   ],
-  [TimeoutsCheck, { handled: () => null }, /keeps waiting for|times out .* after only/],
 ];
 
 describe('liveness invariants', () => {

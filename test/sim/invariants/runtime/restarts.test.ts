@@ -10,19 +10,13 @@ import {
   LOADED,
   NOTE_READY,
   NOTED,
-  REFUSED,
   RUN,
-  SESSION,
   STORE,
-  WORKING,
 } from '../../../../core/schema/kinds.ts';
 import type { Search } from '../../../../core/requests/search-state.ts';
-import { REJECTED_BUSY } from '../../../../core/schema/outcomes.ts';
 import type { Invariant } from '../../../../sim/invariants/support/invariant.ts';
 import { LookupCacheCheck } from '../../../../sim/invariants/discovery/lookup-cache.ts';
-import { RejectionCodesCheck } from '../../../../sim/invariants/requests/error-codes.ts';
 import { RestartRecoveryCheck } from '../../../../sim/invariants/runtime/restart-recovery.ts';
-import { RoundTripEstimateCheck } from '../../../../sim/invariants/membership/round-trip-estimate.ts';
 import { envelopeOf } from '../../../support/rig.ts';
 import type { TestEnvelope } from '../../../support/test-envelope.ts';
 import { FRANCE_COMPUTE, FRANCE_FRONT, sent, createStage, type Stage } from '../stage.ts';
@@ -110,89 +104,6 @@ describe('invariants for cached and persisted state', () => {
       ask();
       expect(invariant.violated, `${afterUs}`).to.equal(violated);
     }
-  });
-
-  it('refusals-true detects a retry delay longer than the shortest one that a node returned', () => {
-    const stage = createStage();
-    const { world, lineage, unrestricted } = stage;
-    const invariant = new RejectionCodesCheck(lineage);
-    const rejected = [{ peer: FRANCE_COMPUTE, cluster: 'france', reason: REJECTED_BUSY }];
-    const refuse = (from: number, to: number, retryAfterUs: number): void => {
-      const envelope = sent(unrestricted, {
-        kind: REFUSED,
-        from,
-        to,
-        body: { code: 3, retryAfterUs, struck: rejected, detail: '' },
-      });
-      if (to === unrestricted.user) invariant.onSent(world, envelope);
-      else invariant.onHandled(world, envelope);
-    };
-    hold(stage, FRANCE_COMPUTE);
-    refuse(FRANCE_COMPUTE, FRANCE_FRONT, 9_000_000);
-    refuse(FRANCE_COMPUTE, FRANCE_FRONT, 4_000_000);
-    refuse(FRANCE_FRONT, unrestricted.user, 4_000_000);
-    expect(reported(invariant)).to.deep.equal([]);
-    refuse(FRANCE_FRONT, unrestricted.user, 9_000_000);
-    expect(reported(invariant)[0]).to.match(/delay of 9000000 µs, although a node has room in 4000000 µs/);
-  });
-
-  it('round-trips-true detects an estimate above every measured round trip', () => {
-    const { world, lineage, unrestricted } = createStage();
-    const invariant = new RoundTripEstimateCheck(lineage);
-    const { targets } = world.machines[FRANCE_FRONT].node.gateway!.searcher;
-    invariant.onSent(
-      world,
-      sent(unrestricted, { kind: RUN, from: FRANCE_FRONT, to: FRANCE_COMPUTE, body: {} }),
-    );
-    world.nowUs += 20_000;
-    invariant.onHandled(
-      world,
-      sent(unrestricted, { kind: WORKING, from: FRANCE_COMPUTE, to: FRANCE_FRONT, body: {} }),
-    );
-    const judge = (rttUs: number): number => {
-      targets.clear();
-      const target = {
-        rttUs,
-        failures: 0,
-        ejections: 0,
-        ejectedUntilUs: 0,
-        isOnTrial: false,
-        lastAskedUs: 0,
-        sentUs: [],
-        endedUs: [],
-      };
-      targets.set(FRANCE_COMPUTE, target);
-      invariant.onTick(world);
-      return invariant.violated;
-    };
-    expect([judge(20_000), judge(145_000)]).to.deep.equal([0, 1]);
-    expect(reported(invariant)[0]).to.match(
-      /request round trip of 145000 µs to france\/compute, but actual trips took 20000/,
-    );
-  });
-
-  it('round-trips-true tracks a long-delayed heartbeat while many others are sent', () => {
-    const { world, lineage } = createStage();
-    const invariant = new RoundTripEstimateCheck(lineage);
-    const { sessions } = world.machines[FRANCE_FRONT].node.bridge!.sessions;
-    const [session] = sessions;
-    const beat = (from: number, to: number, sentUs: number): TestEnvelope =>
-      envelopeOf(SESSION, from, to, { sentUs });
-    const travel = (from: number, to: number, sentUs: number, tookUs: number): void => {
-      invariant.onSent(world, beat(from, to, sentUs));
-      for (let i = 1; i <= 11_000; i++) invariant.onSent(world, beat(from, to, sentUs + i));
-      invariant.onTick(world);
-      world.nowUs += tookUs;
-      invariant.onHandled(world, beat(from, to, sentUs));
-    };
-    travel(FRANCE_FRONT, session.peer, 1, 20_000);
-    travel(session.peer, FRANCE_FRONT, 1, 90_000_000);
-    session.rttUs = 90_020_000;
-    invariant.onTick(world);
-    expect([invariant.checked > 0, reported(invariant)]).to.deep.equal([true, []]);
-    session.rttUs = 91_000_000;
-    invariant.onTick(world);
-    expect(reported(invariant)[0]).to.match(/session round trip of 91000000 µs/);
   });
 
   it('restarts-remembered detects a node that restarts without restoring its stored state', () => {

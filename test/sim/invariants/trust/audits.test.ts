@@ -40,27 +40,4 @@ describe('audits', () => {
     invariant.onTick(world);
     expect(invariant.breaches[2]!.what).to.match(/stores an audit that no accredited third party has signed/);
   });
-
-  it('trust-applied reports a node that counts an audit that no auditor signed, or ignores an attestation', () => {
-    const { world, checker } = attestFront();
-    const { node } = world.machines[0]!;
-    const audit = {
-      auditor: 1,
-      subject: node.self,
-      report: 'r',
-      disclosure: 'd',
-      promisedPpm: 1e6,
-      fromWallUs: 0,
-      untilWallUs: Infinity,
-      signature: '',
-    };
-    for (const audits of [[audit], []]) {
-      node.config = { ...node.config, ruled: new Map([[node.self, { ceiling: 4, grant: null, audits }]]) };
-      checker.onTick(world);
-    }
-    expect(checker.breaches().map(({ what }) => what)).to.include.members([
-      'france/front wrongly treats france/front as audited',
-      'france/front wrongly treats france/front as not verified',
-    ]);
-  });
 });

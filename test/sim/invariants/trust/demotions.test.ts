@@ -4,7 +4,6 @@ import { Lineage } from '../../../../sim/checks/lineage.ts';
 import { missingRulings } from '../../../../sim/checks/unmet-trust.ts';
 import { simulate } from '../../../../sim/run/simulate.ts';
 import { writtenBy } from '../../../../sim/invariants/support/written-records.ts';
-import { rulingsAt } from '../../../../sim/invariants/trust/applied-trust.ts';
 import { DemotionCheck } from '../../../../sim/invariants/trust/demotions.ts';
 import { envelopeOf } from '../../../support/rig.ts';
 import { tinyScenario } from '../../support/tiny-scenario.ts';
@@ -28,15 +27,13 @@ describe('demotion-honoured', () => {
     expect(violations).to.deep.equal([0, 1]);
   });
 
-  it('reports a node that forgets a ruling that it received, in memory (trust-applied) or on disk', () => {
+  it('reports a node that forgets a ruling that it received', () => {
     const orders = [{ kind: 'demote', atUs: 10_000_000, nodes: ['france/front'], level: 1 }] as const;
     const { world, checker } = simulate(tinyScenario({ faults: [], orders }), { untilUs: 15_000_000 });
     expect(missingRulings(world, world.machines)).to.deep.equal([]);
     const [front] = world.machines;
-    rulingsAt(front!)!.rulings.clear();
+    front!.node.features.rulings!.rulings.clear();
     front!.node.config = { ...front!.node.config, ruled: new Map() };
-    checker.onTick(world);
-    expect(checker.breaches().map(({ invariant }) => invariant)).to.include('trust-applied');
     writtenBy(front!)!.rulings.clear();
     checker.onTick(world);
     expect(checker.breaches().map(({ what }) => what)).to.include(

@@ -1,4 +1,4 @@
-/** Tests of R6.1-13 that must pass with pod hosts of any supported release. */
+/** Tests of R6.1-13 . */
 import { rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect } from 'chai';
