@@ -44,12 +44,14 @@ export function listAccountPods(
       ...pod,
       state: pod.state === 'stored' && blocked.includes(pod.number) ? 'blocked' : pod.state,
     }));
-    const notices = noticesOf(ids, ledger.records!, account, ledger.wallUs).map(({ name, pod, signed }) => ({
-      id: name,
-      number: pod,
-      reason: signed.reason,
-      earliestWallUs: signed.wallUs + NOTICE_US,
-    }));
+    const notices = noticesOf(ids, ledger.records!, account, ledger.wallUs).map(
+      ({ name, pod, reason, wallUs }) => ({
+        id: name,
+        number: pod,
+        reason,
+        earliestWallUs: wallUs + NOTICE_US,
+      }),
+    );
     if (options.json === true)
       console.log(JSON.stringify({ pods, notices, missing: missing.map(({ name }) => name) }, null, 1));
     else if (pods.length === 0) printLine(`No pod of ${labelOf(session, account)} was found.`);
@@ -88,7 +90,7 @@ export function blockPod(who: string, word: string | undefined, options: ReasonO
     if (missing.length === 0 && !pods.some(({ number, state }) => number === pod && state === 'stored'))
       throw new UsageError(`${label} has no pod ${pod}; watershed ledger pods lists them`);
     const known = measuresInForce(ledger.records!, account, 'block').find(
-      (one) => one.pod === pod && one.signed.reason === reason,
+      (one) => one.pod === pod && one.reason === reason,
     );
     const block =
       ledger.documents.get(known?.name ?? '') ??

@@ -1,6 +1,5 @@
 /** The description of a ledger entry and its effects, which every signer sees in the same words. */
 import type { LedgerDocument } from '../../core/economy/ledger/documents.ts';
-import { readMeasure } from '../../core/economy/ledger/measures.ts';
 import { isAccountClosure, subscriberOf } from '../../core/economy/ledger/records.ts';
 import { formatAmount } from '../../live/client/amount-text.ts';
 import type { EntryFacts, PodTotals } from '../../live/client/entry-facts.ts';
@@ -24,22 +23,21 @@ export function describeAct({ ids, ledger }: Reader, document: LedgerDocument, f
 }
 
 function* describeEffects(
-  { subscription, reversal }: LedgerDocument,
+  document: LedgerDocument,
   { balanceMicros, pods }: EntryFacts,
   currency: string,
 ): Generator<string> {
   const amount = (micros: number): string => formatAmount(micros, currency);
-  if (subscription !== null && isAccountClosure(subscription)) {
+  if (document.kind === 'subscription' && isAccountClosure(document)) {
     yield 'Its fee and its grants stop, and its API keys are revoked permanently.';
     if (balanceMicros !== null && currency !== '') yield `It keeps its balance of ${amount(balanceMicros)}.`;
     yield `It keeps ${describeTotals(pods)}.`;
   }
-  const action = readMeasure(reversal);
-  switch (action?.kind) {
+  switch (document.kind) {
     case 'refund':
       if (balanceMicros !== null)
-        yield `The balance falls from ${amount(balanceMicros)} to ${amount(balanceMicros - action.micros)}.`;
-      if (action.to !== null && reversal!.reason === NEW_KEY)
+        yield `The balance falls from ${amount(balanceMicros)} to ${amount(balanceMicros - document.micros)}.`;
+      if (document.to !== null && document.reason === NEW_KEY)
         yield 'Check that both accounts belong to the same member: a replacement moves the name before the credit. The amount includes any rebate of a double fee.';
       break;
     case 'revocation':

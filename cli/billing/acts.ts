@@ -53,7 +53,7 @@ export async function readFacts(session: Session, document: LedgerDocument): Pro
   const { ledger, ids } = session;
   const account = subscriberOf(document);
   const scope = podScopeOf(document);
-  const reversed = ledger.documents.get(document.reversal?.entry ?? '');
+  const reversed = document.kind === 'reversal' ? ledger.documents.get(document.entry) : undefined;
   return {
     names: namesIn(reversed ?? document, ledger, ids),
     balanceMicros: account === null ? null : findBalance(session, account),

@@ -6,7 +6,7 @@ import {
   type Books,
   type Transaction,
 } from '../../core/economy/billing/bookkeeping.ts';
-import { PURPOSES } from '../../core/economy/ledger/documents.ts';
+import { PURPOSES, entriesOf } from '../../core/economy/ledger/documents.ts';
 import { nameOf } from '../../core/economy/ledger/names.ts';
 import type { Records } from '../../core/economy/ledger/records.ts';
 import { LiveIds, type Identity } from '../../live/base/identity.ts';
@@ -222,19 +222,17 @@ function textsOf(
       `${name} reversed`,
       `reversed on ${dateOf(reversal.wallUs)} UTC${reversal.reason && `: ${reversal.reason}`}`,
     );
-  for (const payment of [...payments, ...undone.flatMap(([, { document }]) => document.payment ?? [])])
+  const undoneEntries = undone.map(([, { document }]) => document);
+  for (const payment of [...payments, ...entriesOf(undoneEntries, 'payment')])
     texts.set(nameOf(ids, 'payment', payment), payment.reference);
-  for (const spending of [...spendings, ...undone.flatMap(([, { document }]) => document.spending ?? [])]) {
+  for (const spending of [...spendings, ...entriesOf(undoneEntries, 'spending')]) {
     const { purpose, payee, reference } = spending;
     const text = [PURPOSES[purpose]!, payee, reference].filter((one) => one !== '').join(': ');
     texts.set(nameOf(ids, 'spending', spending), text);
   }
   for (const one of [...(measures?.values() ?? [])].flat())
     if (one.kind === 'refund')
-      texts.set(
-        one.name,
-        [one.to === null ? 'refund' : 'transfer', one.signed.reason].filter(Boolean).join(': '),
-      );
+      texts.set(one.name, [one.to === null ? 'refund' : 'transfer', one.reason].filter(Boolean).join(': '));
   for (const transfer of transfers) texts.set(transactionOf(transfer).about, transfer.reference);
   return (about) => {
     const [, month] = /^bill \S+ (\d+)$/.exec(about) ?? [];

@@ -4,9 +4,8 @@ import { POD_ERASE } from '../../core/economy/erasure/erasure.ts';
 import type { Target } from '../../core/economy/erasure/objections.ts';
 import type { LedgerDocument } from '../../core/economy/ledger/documents.ts';
 import type { Measure } from '../../core/economy/ledger/measures.ts';
-import { nameOf } from '../../core/economy/ledger/names.ts';
+import { nameOf, nameOfDocument } from '../../core/economy/ledger/names.ts';
 import { NOTICE_US, noticesOf, wasLockedSince } from '../../core/economy/ledger/notices.ts';
-import { nameOfDocument } from '../../core/economy/ledger/records.ts';
 import { findEnding, measuresInForce } from '../../core/economy/ledger/standing.ts';
 import type { Peer } from '../../core/kernel/peers.ts';
 import { POD_DELETED } from '../../core/schema/kinds.ts';
@@ -156,7 +155,7 @@ function chooseHost(
   if (median === undefined)
     throw new CallFailed(`too few pod hosts answer; start ${listNames(missing) || 'one'}`, TEMPORARY_REFUSAL);
   if (leftUs(median) === 0) return sorted[0].url;
-  const isOverdue = ledger.wallUs > notice.signed.wallUs + NOTICE_US;
+  const isOverdue = ledger.wallUs > notice.wallUs + NOTICE_US;
   const hint = isOverdue
     ? '. A host counts from when it stored the notice, and counts downtime only once its clock is confirmed; see watershed pod hosts'
     : '';
@@ -173,7 +172,7 @@ async function obtainOrder(
   options: EraseOptions,
 ): Promise<LedgerDocument | null> {
   const { ledger, treasurer } = session;
-  const { account, name, pod } = notice;
+  const { subscriber: account, name, pod } = notice;
   const wasLocked = wasLockedSince(ledger.records!, notice);
   const known = measuresInForce(ledger.records!, account, 'order')
     .filter(

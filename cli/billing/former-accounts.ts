@@ -1,16 +1,16 @@
 /** After `ledger replace`, a member's name means the new account. These checks keep operators from confusing the two. */
 import { findEnding, measuresOf } from '../../core/economy/ledger/standing.ts';
 import type { Peer } from '../../core/kernel/peers.ts';
-import { memosOf } from '../../live/client/ledger-client.ts';
 import { printNote } from '../terminal/lines.ts';
 import { UsageError } from '../terminal/usage.ts';
 import { isIdOf, labelOf } from './account-names.ts';
 import type { Session } from './ledger-entry.ts';
+import { entriesOf } from '../../core/economy/ledger/documents.ts';
 
 /** Returns the account that this one has replaced, or null if there is none or it was reopened. */
 export function findFormerAccount({ ledger, ids }: Session, account: Peer): Peer | null {
-  const memo = memosOf(ledger, 'replacement').findLast(({ subject }) => subject === ids.idOf(account));
-  const former = ids.find(memo?.text ?? '');
+  const memo = entriesOf(ledger.memos, 'replacement').findLast((one) => one.account === ids.idOf(account));
+  const former = ids.find(memo?.replaced ?? '');
   return former !== null && findEnding(ledger.records!, former, ledger.wallUs) !== null ? former : null;
 }
 

@@ -5,11 +5,11 @@
  * operator thus derives the same ledger document from a row, whatever the file's format and order, and the ledger
  * stores it once. Nothing in the document depends on the bank's text.
  */
-import type { Payment } from '../../core/economy/ledger/documents.ts';
+import { type Payment, entriesOf } from '../../core/economy/ledger/documents.ts';
 import { isAccountClosure, subscriptionAt } from '../../core/economy/ledger/records.ts';
 import { append } from '../../core/kernel/lists.ts';
 import type { Peer } from '../../core/kernel/peers.ts';
-import { memosOf, type LedgerReport } from '../../live/client/ledger-client.ts';
+import type { LedgerReport } from '../../live/client/ledger-client.ts';
 import { DAY_US } from '../../sim/scenario/data/timestamps.ts';
 import { labelOf, type NamedAccounts } from './account-names.ts';
 import type { BankPayment, BankTransfer, OtherRow, Statement } from './bank-statement.ts';
@@ -99,9 +99,9 @@ export function planImport(
 }
 
 function listEntries({ ledger }: Books): Entry[] {
-  const assigned = new Set(memosOf(ledger, 'assignment').map(({ subject }) => subject));
-  return [...ledger.documents].flatMap(([name, { payment }]) =>
-    payment === null
+  const assigned = new Set(entriesOf(ledger.memos, 'assignment').map(({ payment }) => payment));
+  return [...ledger.documents].flatMap(([name, payment]) =>
+    payment.kind !== 'payment'
       ? []
       : {
           ...payment,
@@ -252,9 +252,10 @@ function createDuplicateFinder(
 function findRenamed({ ledger, ids }: Books): Set<string> {
   const named = new Set<string>();
   const renamed = new Set<string>();
-  for (const { subscription } of ledger.documents.values())
-    if (subscription?.redemption?.voucher.invitee) named.add(ids.idOf(subscription.subscriber));
-  for (const { subject } of memosOf(ledger, 'name')) (named.has(subject) ? renamed : named).add(subject);
+  for (const subscription of entriesOf(ledger.documents.values(), 'subscription'))
+    if (subscription.redemption?.voucher.invitee) named.add(ids.idOf(subscription.subscriber));
+  for (const { account } of entriesOf(ledger.memos, 'name'))
+    (named.has(account) ? renamed : named).add(account);
   return renamed;
 }
 

@@ -1,8 +1,8 @@
 /** `watershed ledger invitations` and `ledger withdraw`. */
-import type { Voucher } from '../../core/economy/ledger/documents.ts';
+import { type Voucher, entriesOf } from '../../core/economy/ledger/documents.ts';
 import type { Ids } from '../../core/kernel/peers.ts';
 import { Caller, CallFailed, readCard } from '../../live/client/caller.ts';
-import { memosOf, readLedger, type LedgerReport } from '../../live/client/ledger-client.ts';
+import { readLedger, type LedgerReport } from '../../live/client/ledger-client.ts';
 import { formatTime } from '../../live/client/times.ts';
 import { Treasurer } from '../../live/client/treasurer.ts';
 import { readInvitationLink } from '../../live/client/vouchers.ts';
@@ -11,7 +11,6 @@ import { alignColumns, COLUMNS, escapeControls, printError, printLine } from '..
 import { UsageError, EXIT_TEMPORARY_FAILURE } from '../terminal/usage.ts';
 import { filterByName } from './account-names.ts';
 import { withLedger, type Session } from './ledger-entry.ts';
-import { invitationSubjectOf } from '../../core/economy/ledger/memos.ts';
 
 type Terms = Pick<Voucher, 'nonce' | 'invitee' | 'untilWallUs' | 'gateway'>;
 
@@ -27,23 +26,22 @@ export function invitationId({ nonce }: Terms): string {
 
 /** Lists an invitation in the ledger. The memo omits the voucher's signature, so it cannot be turned into a link. */
 export function recordInvitation({ treasurer, ids, log }: Session, terms: Terms): Promise<void> {
-  const subject = invitationSubjectOf(terms, ids);
-  return treasurer.bring(treasurer.signMemo('invitation', subject, log.wallUs, terms.invitee));
+  const { nonce, untilWallUs, invitee } = terms;
+  const memo = { nonce, untilWallUs, invitee, gateway: ids.idOf(terms.gateway), wallUs: log.wallUs };
+  return treasurer.bring(treasurer.signMemo({ kind: 'invitation', ...memo }));
 }
 
 /** Returns the invitations by nonce. One without a memo is known only once it is used. */
 function invitationsOf(ledger: LedgerReport, ids: Ids): Map<string, Invitation> {
-  const withdrawn = new Set(memosOf(ledger, 'withdrawal').map(({ subject }) => subject));
+  const withdrawn = new Set(entriesOf(ledger.memos, 'withdrawal').map(({ nonce }) => nonce));
   const all = new Map<string, Invitation>();
-  for (const { subject, text: invitee } of memosOf(ledger, 'invitation')) {
-    const [, nonce, until, gateway] = /^(\S+) (\d{1,16}) ([0-9a-f]{64})$/.exec(subject) ?? [];
-    if (nonce === undefined) continue;
-    const untilWallUs = Number(until);
+  for (const { nonce, invitee, untilWallUs, gateway } of entriesOf(ledger.memos, 'invitation')) {
+    if (!/^[0-9a-f]{64}$/.test(gateway)) continue;
     const state = withdrawn.has(nonce) ? 'withdrawn' : untilWallUs <= ledger.wallUs ? 'expired' : 'unused';
     all.set(nonce, { nonce, invitee, untilWallUs, gateway: ids.peerOf(gateway), state, account: null });
   }
-  for (const { subscription } of ledger.documents.values()) {
-    const voucher = subscription?.redemption?.voucher;
+  for (const subscription of entriesOf(ledger.documents.values(), 'subscription')) {
+    const voucher = subscription.redemption?.voucher;
     if (voucher)
       all.set(voucher.nonce, { ...voucher, state: 'used', account: ids.idOf(subscription.subscriber) });
   }
@@ -85,7 +83,7 @@ export function withdrawInvitation(word: string, options: ClusterOptions): Promi
     checkUnused(known.get(terms.nonce));
     if (!known.has(terms.nonce)) await recordInvitation(session, terms);
     // With a fixed date, a repeated command adds no second memo.
-    const memo = treasurer.signMemo('withdrawal', terms.nonce, terms.untilWallUs);
+    const memo = treasurer.signMemo({ kind: 'withdrawal', nonce: terms.nonce, wallUs: terms.untilWallUs });
     await treasurer.bring(memo);
     // Only the voucher's own gateway can redeem it, so that gateway must confirm.
     const cards = await Promise.all(

@@ -3,7 +3,7 @@ import { minorUnitOf } from '../../core/economy/billing/currencies.ts';
 import { isAccountClosure, subscriptionAt } from '../../core/economy/ledger/records.ts';
 import type { Peer } from '../../core/kernel/peers.ts';
 import { formatAmount } from '../../live/client/amount-text.ts';
-import { currencyOf, memosOf } from '../../live/client/ledger-client.ts';
+import { currencyOf } from '../../live/client/ledger-client.ts';
 import { formatTime, readDate } from '../../live/client/times.ts';
 import { DAY_US } from '../../sim/scenario/data/timestamps.ts';
 import type { ClusterOptions } from '../connection/cluster-client.ts';
@@ -14,6 +14,7 @@ import { checkName, findSubscriber, labelOf } from './account-names.ts';
 import { amountOf, toCsv } from './books.ts';
 import { withLedger, type Session } from './ledger-entry.ts';
 import { measuresInForce } from '../../core/economy/ledger/standing.ts';
+import { entriesOf } from '../../core/economy/ledger/documents.ts';
 
 interface AccountsOptions extends ClusterOptions {
   readonly asOf?: string;
@@ -148,9 +149,9 @@ export function nameAccount(who: string, name: string, options: ClusterOptions):
 export async function setName(session: Session, peer: Peer, name: string): Promise<void> {
   const { ledger, ids, names, treasurer } = session;
   // The latest name wins, also if the previous one was dated by a faster clock.
-  const wallUs = Math.max(ledger.wallUs, (memosOf(ledger, 'name').at(-1)?.wallUs ?? 0) + 1);
+  const wallUs = Math.max(ledger.wallUs, (entriesOf(ledger.memos, 'name').at(-1)?.wallUs ?? 0) + 1);
   if (names.get(peer) !== name)
-    await treasurer.bring(treasurer.signMemo('name', ids.idOf(peer), wallUs, name));
+    await treasurer.bring(treasurer.signMemo({ kind: 'name', account: ids.idOf(peer), name, wallUs }));
   printLine(
     name === ''
       ? `${labelOf({ ids }, peer)} has no name now.`

@@ -6,9 +6,13 @@ import {
   findReversalError,
   findSpendingError,
 } from '../../core/economy/ledger/validation.ts';
-import { ledgerDocumentShape, type LedgerDocument } from '../../core/economy/ledger/documents.ts';
-import { nameOf } from '../../core/economy/ledger/names.ts';
-import { entryKindOf, nameOfDocument } from '../../core/economy/ledger/records.ts';
+import {
+  ledgerDocumentShape,
+  type LedgerDocument,
+  type LedgerEntry,
+} from '../../core/economy/ledger/documents.ts';
+import { nameOfDocument } from '../../core/economy/ledger/names.ts';
+import { isReversible } from '../../core/economy/ledger/records.ts';
 import { findTariffError } from '../../core/economy/ledger/tariffs.ts';
 import { numberOfChange } from '../../core/governance/documents/changes.ts';
 import type { Parameters } from '../../core/schema/parameters.ts';
@@ -32,7 +36,6 @@ import { draftHash, endorseDraft } from '../../core/board/drafts.ts';
 import { draftsShape, fingerprintOf, jsonOf, type DraftTerms } from '../../core/board/shapes.ts';
 import { formatTime } from '../../live/client/times.ts';
 import { signerOf } from '../../live/cluster/live-board.ts';
-import { readMeasure } from '../../core/economy/ledger/measures.ts';
 import { draftFileOf, findWaitingDraft } from './waiting-drafts.ts';
 
 const CHECK_GATEWAY =
@@ -110,9 +113,8 @@ export async function signAndSubmit(
   const waiting = await findWaitingDraft(session, wanted, out);
   const drafted = waiting?.document ?? wanted;
   const name = nameOfDocument(caller.ids, drafted);
-  const isProposal = drafted.tariff !== null && log.archive !== null;
   if (isKnown(session, name, drafted)) return null;
-  const conflict = drafted.tariff && findChangedBasis(ledger.tariffs, basis);
+  const conflict = drafted.kind === 'tariff' ? findChangedBasis(ledger.tariffs, basis) : null;
   if (conflict !== null) throw new CallFailed(`the tariff was not signed, because ${explain(conflict)}`);
   const document = treasurer.sign(drafted);
   const lacking = treasurer.lacking(document);
@@ -129,8 +131,8 @@ export async function signAndSubmit(
         : error;
     });
     for (const line of describeDocument(session, document)) printLine(line);
-    if (isProposal) await proposeTariff(session, document);
-    else if (entryKindOf(document) < 0) printLine(`Entered in ${escapeControls(ledger.cluster)}.`);
+    if (document.kind === 'tariff' && log.archive !== null) await proposeTariff(session, document);
+    else if (!isReversible(document)) printLine(`Entered in ${escapeControls(ledger.cluster)}.`);
     else
       printLine(
         `Entered in ${escapeControls(ledger.cluster)}. ${undoText}: watershed ledger reverse ${entryId(name)}`,
@@ -155,8 +157,8 @@ export async function signAndSubmit(
       ? `${must} ${byFile}`
       : `${must}\n  watershed cluster sign --approve ${code}\nor, with the file:\n  ${byFile}`,
   );
-  if (drafted.tariff === null) return null;
-  const untilWallUs = announcedUntil(drafted.tariff, ledger.tariffs.length === 0);
+  if (drafted.kind !== 'tariff') return null;
+  const untilWallUs = announcedUntil(drafted, ledger.tariffs.length === 0);
   printLine(`The signatures are due by ${formatTime(untilWallUs, log.wallUs)}.`);
   return null;
 }
@@ -180,18 +182,18 @@ async function postDraft({ caller, ids }: Session, terms: DraftTerms): Promise<s
 }
 
 /** Prints a notice and returns true if the ledger already has this document. Throws if the entry was reversed. */
-function isKnown(session: Session, name: string, { tariff, reversal }: LedgerDocument): boolean {
+function isKnown(session: Session, name: string, document: LedgerDocument): boolean {
   const { ledger, ids } = session;
   const reversed = ledger.records?.reversed;
   if (reversed?.has(name) === true)
     throw new UsageError(
       `this was entered as ${entryId(name)} and then reversed; to enter it again, give it another time or reference`,
     );
-  const earlier = reversal && reversed?.get(reversal.entry)?.reversal;
+  const earlier = document.kind === 'reversal' && reversed?.get(document.entry)?.reversal;
   // A tariff that was not adopted may be proposed again.
   const isEntered =
-    tariff === null ? ledger.documents.has(name) : ledger.tariffs.some((one) => one.name === name);
-  if (earlier) printKnownEntry(session, nameOf(ids, 'reversal', earlier));
+    document.kind === 'tariff' ? ledger.tariffs.some((one) => one.name === name) : ledger.documents.has(name);
+  if (earlier) printKnownEntry(session, nameOfDocument(ids, earlier));
   else if (isEntered) printKnownEntry(session, name);
   return Boolean(earlier) || isEntered;
 }
@@ -206,12 +208,12 @@ export function printKnownEntry(session: Session, name: string): void {
 }
 
 /** Operators must be able to read the entry whose reversal they sign. */
-function checkReversal({ ledger, log }: Session, { reversal }: LedgerDocument): void {
-  if (!reversal || readMeasure(reversal) !== null) return;
+function checkReversal({ ledger, log }: Session, reversal: LedgerDocument): void {
+  if (reversal.kind !== 'reversal') return;
   const entry = ledger.documents.get(reversal.entry);
   if (entry === undefined) throw new UsageError(`${ledger.cluster} has no entry ${entryId(reversal.entry)}`);
   if (
-    entry.tariff !== null &&
+    entry.kind === 'tariff' &&
     log.archive !== null &&
     !ledger.tariffs.some(({ name }) => name === reversal.entry)
   )
@@ -220,19 +222,16 @@ function checkReversal({ ledger, log }: Session, { reversal }: LedgerDocument): 
   if (error !== null) throw new CallFailed(`nodes would reject this entry: ${explain(error)}`);
 }
 
-function checkMeasure({ ids, ledger }: Session, { reversal }: LedgerDocument): void {
-  const action = readMeasure(reversal);
-  const error =
-    action && findMeasureError(ids, ledger.records!, reversal!.subscriber!, action, ledger.wallUs);
+function checkMeasure({ ids, ledger }: Session, document: LedgerDocument): void {
+  const error = findMeasureError(ids, ledger.records!, document, ledger.wallUs);
   if (error !== null) throw new CallFailed(`nodes would reject this entry: ${explain(error)}`);
 }
 
 /** Validates a draft, so that other operators are not asked to sign a document that nodes will reject. */
-function checkDraft(session: Session, { tariff, spending }: LedgerDocument): void {
-  const error =
-    tariff === null
-      ? spending && findSpendingError(spending)
-      : findTariffError(tariff, session.ledger.tariffs, session.parameters);
+function checkDraft(session: Session, document: LedgerDocument): void {
+  let error = document.kind === 'spending' ? findSpendingError(document) : null;
+  if (document.kind === 'tariff')
+    error = findTariffError(document, session.ledger.tariffs, session.parameters);
   if (error !== null) throw new CallFailed(`nodes would reject this entry: ${inAmounts(session, error)}`);
 }
 
@@ -247,10 +246,10 @@ function inAmounts(session: Session, reason: Reason): string {
   });
 }
 
-async function proposeTariff({ caller, log }: Session, document: LedgerDocument): Promise<void> {
+async function proposeTariff({ caller, log }: Session, document: LedgerEntry<'tariff'>): Promise<void> {
   const name = nameOfDocument(caller.ids, document);
   const change = { what: numberOfChange('tariff'), name, value: 1, subject: null, teller: null };
-  const title = `Tariff from ${new Date(document.tariff!.fromWallUs / 1_000).toISOString().slice(0, 10)} or later`;
+  const title = `Tariff from ${new Date(document.fromWallUs / 1_000).toISOString().slice(0, 10)} or later`;
   const proposed = await new Operator(caller, log).propose(title, [change]);
   printLine('If the vote is extended or counted late, the notice period may delay the start.');
   printLine(`Operators must now vote on it: watershed vote ${log.shortNameOf(proposed.name)} yes`);

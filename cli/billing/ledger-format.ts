@@ -1,5 +1,12 @@
 /** Describes ledger documents to the operators who sign them. */
-import { PURPOSES, type LedgerDocument, type Reversal } from '../../core/economy/ledger/documents.ts';
+import {
+  PURPOSES,
+  type LedgerDocument,
+  type Reversal,
+  type LedgerEntry,
+  type Tariff,
+  type Subscription,
+} from '../../core/economy/ledger/documents.ts';
 import { nameOf } from '../../core/economy/ledger/names.ts';
 import { isAccountClosure } from '../../core/economy/ledger/records.ts';
 import type { Peer, Pure } from '../../core/kernel/peers.ts';
@@ -10,7 +17,8 @@ import { formatTime } from '../../live/client/times.ts';
 import { currencyOf, type LedgerReport } from '../../live/client/ledger-client.ts';
 import { counted, escapeControls } from '../terminal/lines.ts';
 import { labelOf } from './account-names.ts';
-import { readMeasure, type Action } from '../../core/economy/ledger/measures.ts';
+import { isMeasure, type MeasureKind } from '../../core/economy/ledger/measures.ts';
+import { isMemo } from '../../core/economy/ledger/memos.ts';
 
 export interface Reader {
   readonly ledger: Pick<LedgerReport, 'documents' | 'tariffs' | 'wallUs'>;
@@ -24,58 +32,71 @@ export function entryId(name: string): string {
 }
 
 export function describeDocument(session: Reader, document: LedgerDocument): string[] {
+  if (isMemo(document)) return [`A memo of the kind ${document.kind}.`];
+  if (isMeasure(document)) return describeMeasure(session, document);
+  switch (document.kind) {
+    case 'reversal':
+      return describeReversal(session, document);
+    case 'tariff':
+      return describePrices(session, document);
+    case 'subscription':
+      return [describeSubscription(session, document)];
+    default:
+      return [describeMoney(session, document)];
+  }
+}
+
+function describeReversal(session: Reader, reversal: Reversal): string[] {
+  const entry = session.ledger.documents.get(reversal.entry);
+  const reason = reversal.reason === '' ? '' : ` (${escapeControls(reversal.reason)})`;
+  const lines = entry === undefined ? [] : describeDocument(session, entry);
+  return [`Reversal of entry ${entryId(reversal.entry)}${reason}:`, ...lines.map((line) => `  ${line}`)];
+}
+
+function describePrices({ ledger, ids }: Reader, tariff: Tariff): string[] {
+  // A late vote delays the start.
+  const { fromWallUs } = ledger.tariffs.find(({ name }) => name === nameOf(ids, 'tariff', tariff)) ?? tariff;
+  return [
+    `Tariff from ${formatTime(fromWallUs, ledger.wallUs)}:`,
+    ...describeTariff(tariff).map((one) => `  ${one}`),
+  ];
+}
+
+function describeSubscription(session: Reader, subscription: Subscription): string {
   const { ledger, ids } = session;
-  const { tariff, subscription, payment, spending, reversal } = document;
-  const action = readMeasure(reversal);
-  if (action !== null) return describeMeasure(session, action, reversal!);
-  if (reversal) {
-    const entry = ledger.documents.get(reversal.entry);
-    const reason = reversal.reason === '' ? '' : ` (${escapeControls(reversal.reason)})`;
-    const lines = entry === undefined ? [] : describeDocument(session, entry);
-    return [`Reversal of entry ${entryId(reversal.entry)}${reason}:`, ...lines.map((line) => `  ${line}`)];
-  }
-  const whom = (peer: Peer): string => labelOf(session, peer);
+  const { subscriber, fromWallUs, untilWallUs, prepaidTokens } = subscription;
   const when = (wallUs: number): string => formatTime(wallUs, ledger.wallUs);
-  if (tariff !== null) {
-    // A late vote delays the start.
-    const { fromWallUs } =
-      ledger.tariffs.find(({ name }) => name === nameOf(ids, 'tariff', tariff)) ?? tariff;
-    return [`Tariff from ${when(fromWallUs)}:`, ...describeTariff(tariff).map((one) => `  ${one}`)];
-  }
-  if (subscription !== null) {
-    const { subscriber, fromWallUs, untilWallUs, prepaidTokens } = subscription;
-    if (isAccountClosure(subscription))
-      return [`The account of ${whom(subscriber)} ends ${when(untilWallUs)}.`];
-    const invitee = subscription.redemption?.voucher.invitee;
-    const holder = invitee
-      ? `${labelOf({ ids }, subscriber)} (invited as ${escapeControls(invitee)})`
-      : whom(subscriber);
-    const until = untilWallUs === NEVER_US ? '' : ` until ${when(untilWallUs)}`;
-    return [
-      `${holder} has an account from ${when(fromWallUs)}${until}, with ${counted(prepaidTokens, 'token')} a month.`,
-    ];
-  }
-  const { micros, reference, wallUs } = (payment ?? spending)!;
+  if (isAccountClosure(subscription))
+    return `The account of ${labelOf(session, subscriber)} ends ${when(untilWallUs)}.`;
+  const invitee = subscription.redemption?.voucher.invitee;
+  const holder = invitee
+    ? `${labelOf({ ids }, subscriber)} (invited as ${escapeControls(invitee)})`
+    : labelOf(session, subscriber);
+  const until = untilWallUs === NEVER_US ? '' : ` until ${when(untilWallUs)}`;
+  return `${holder} has an account from ${when(fromWallUs)}${until}, with ${counted(prepaidTokens, 'token')} a month.`;
+}
+
+function describeMoney(session: Reader, entry: LedgerEntry<'payment' | 'spending'>): string {
+  const { ledger } = session;
+  const { micros, reference, wallUs } = entry;
   const amount = formatAmount(micros, currencyOf(ledger));
-  const note = ` at ${when(wallUs)}${reference === '' ? '' : ` (${escapeControls(reference)})`}`;
-  if (payment !== null) return [`${amount} received from ${whom(payment.subscriber)}${note}.`];
-  const { purpose, payee, subscriber, isImport } = spending!;
-  const to = subscriber === null ? escapeControls(payee) : whom(subscriber);
+  const note = ` at ${formatTime(wallUs, ledger.wallUs)}${reference === '' ? '' : ` (${escapeControls(reference)})`}`;
+  if (entry.kind === 'payment')
+    return `${amount} received from ${labelOf(session, entry.subscriber)}${note}.`;
+  const { purpose, payee, subscriber, isImport } = entry;
+  const to = subscriber === null ? escapeControls(payee) : labelOf(session, subscriber);
   const away = isImport ? ', outside the region' : '';
-  return [`${amount} paid to ${to} for ${PURPOSES[purpose]}${note}${away}.`];
+  return `${amount} paid to ${to} for ${PURPOSES[purpose]}${note}${away}.`;
 }
 
 export function describePods(pod: number | null): string {
   return pod === null ? 'all pods' : `pod ${pod}`;
 }
 
-function describeMeasure(
-  session: Reader,
-  action: Action,
-  { subscriber, wallUs, reason }: Reversal,
-): string[] {
+function describeMeasure(session: Reader, action: LedgerEntry<MeasureKind>): string[] {
+  const { subscriber, wallUs, reason } = action;
   const { ledger, ids } = session;
-  const whom = labelOf(session, subscriber!);
+  const whom = labelOf(session, subscriber);
   const note = `at ${formatTime(wallUs, ledger.wallUs)}${reason === '' ? '' : ` (${escapeControls(reason)})`}.`;
   switch (action.kind) {
     case 'lock':

@@ -1,7 +1,6 @@
 /** `watershed ledger import`: previews the payments in a CSV file, and enters them with --enter. */
 import { existsSync, statSync } from 'node:fs';
 import { join } from 'node:path';
-import { nameOfDocument } from '../../core/economy/ledger/records.ts';
 import { MAX_PER_MESSAGE } from '../../core/economy/ledger/state.ts';
 import { formatAmount } from '../../live/client/amount-text.ts';
 import { CallFailed } from '../../live/client/caller.ts';
@@ -20,6 +19,7 @@ import { printColumns, printRows } from './import-preview.ts';
 import { withLedger, type Session } from './ledger-entry.ts';
 import { PayerMatcher } from './payer-matching.ts';
 import { printJson, type JsonOption } from '../terminal/json.ts';
+import { nameOfDocument } from '../../core/economy/ledger/names.ts';
 
 interface ImportOptions extends ClusterOptions, StatementOptions, ChoiceOptions, JsonOption {
   readonly enter?: boolean;
@@ -147,11 +147,14 @@ async function enterRows({ treasurer, ids }: Session, rows: readonly PlannedPaym
       shownMs = performance.now();
     }
     const documents = rows.slice(done, done + BATCH_ROWS).flatMap(({ terms, basis, reasons, wallUs }) => {
-      const payment = treasurer.sign(treasurer.draft('payment', terms!));
+      const payment = treasurer.sign(treasurer.draft({ kind: 'payment', ...terms! }));
       // The memo tells operators with other rules that the row alone did not determine this payment.
       return (basis === 'id' || basis === 'name') && reasons.length === 0
         ? [payment]
-        : [treasurer.signMemo('assignment', nameOfDocument(ids, payment), wallUs), payment];
+        : [
+            treasurer.signMemo({ kind: 'assignment', payment: nameOfDocument(ids, payment), wallUs }),
+            payment,
+          ];
     });
     await treasurer.bring(...documents).catch((error: unknown) => {
       throw error instanceof CallFailed

@@ -1,15 +1,14 @@
 /** `watershed ledger reverse`: enters a signed counter-entry for a mistaken ledger entry. */
 import { type LedgerDocument, ledgerDocumentShape } from '../../core/economy/ledger/documents.ts';
-import { entryKindOf, subscriberOf } from '../../core/economy/ledger/records.ts';
+import { isReversible, reversalOf } from '../../core/economy/ledger/records.ts';
 import { checkLength } from './bank-reference.ts';
 import type { ClusterOptions } from '../connection/cluster-client.ts';
 import { signAndSubmit, withLedger, type OutOptions, type Session } from './ledger-entry.ts';
 import { describeDocument, entryId } from './ledger-format.ts';
 import { counted, escapeControls, printLine } from '../terminal/lines.ts';
 import { UsageError } from '../terminal/usage.ts';
-import { readMeasure } from '../../core/economy/ledger/measures.ts';
+import { isMeasure } from '../../core/economy/ledger/measures.ts';
 import { isoTime, printJson, refuseJson, type JsonOption } from '../terminal/json.ts';
-import { entryOf } from '../../live/client/treasurer.ts';
 import { jsonOf } from '../../core/board/shapes.ts';
 
 export interface ReverseOptions extends ClusterOptions, OutOptions, JsonOption {
@@ -25,9 +24,7 @@ export function reverseEntry(id: string | undefined, options: ReverseOptions): P
   checkLength('--reason', reason);
   if (id !== undefined) refuseJson(options, 'an entry');
   return withLedger(options, async (session) => {
-    const entries = [...session.ledger.documents].filter(
-      ([, { reversal }]) => !reversal || readMeasure(reversal) !== null,
-    );
+    const entries = [...session.ledger.documents].filter(([, { kind }]) => kind !== 'reversal');
     if (id === undefined) return listEntries(session, entries, options);
     const found = entries.filter(([name]) => name.startsWith(id.toLowerCase()));
     if (found.length !== 1 || id.length < LEAST_LETTERS)
@@ -36,20 +33,13 @@ export function reverseEntry(id: string | undefined, options: ReverseOptions): P
           ? `no entry has the id ${id}; watershed ledger reverse lists the entries`
           : `${id} is too short to identify an entry; type more of the id`,
       );
-    const [entry, document] = found[0]!;
-    if (entryKindOf(document) < 0)
+    const [, document] = found[0]!;
+    if (!isReversible(document))
       throw new UsageError(
         'a revocation or an erasure order cannot be reversed; to stop an order, reverse its notice',
       );
-    const { treasurer, log } = session;
-    const terms = {
-      entry,
-      sort: entryKindOf(document),
-      subscriber: subscriberOf(document),
-      wallUs: log.wallUs,
-      reason,
-    };
-    await signAndSubmit(session, treasurer.draft('reversal', terms), options);
+    const { treasurer, log, ids } = session;
+    await signAndSubmit(session, treasurer.draft(reversalOf(ids, document, log.wallUs, reason)), options);
   });
 }
 
@@ -65,7 +55,7 @@ function listEntries(
       total: entries.length,
       entries: shown.map(([id, document]) => ({
         id,
-        kind: readMeasure(document.reversal)?.kind ?? entryOf(document)[0],
+        kind: document.kind,
         time: isoTime(dateOf(document)),
         isReversed: session.ledger.records!.reversed?.has(id) === true,
         description: describeDocument(session, document),
@@ -76,7 +66,7 @@ function listEntries(
     const [first, ...more] = describeDocument(session, document);
     const reversal = session.ledger.records!.reversed?.get(name)?.reversal;
     const note = reversal === undefined ? '' : '(reversed) ';
-    if (document.reversal && reversal?.reason) more.push(`Lifted: ${escapeControls(reversal.reason)}`);
+    if (isMeasure(document) && reversal?.reason) more.push(`Lifted: ${escapeControls(reversal.reason)}`);
     printLine(`${entryId(name)}  ${note}${first}`);
     for (const line of more) printLine(`  ${line}`);
   }
@@ -87,6 +77,6 @@ function listEntries(
   );
 }
 
-function dateOf({ tariff, subscription, payment, spending, reversal }: LedgerDocument): number {
-  return (tariff ?? subscription)?.fromWallUs ?? (payment ?? spending ?? reversal)!.wallUs;
+function dateOf(document: LedgerDocument): number {
+  return 'fromWallUs' in document ? document.fromWallUs : document.wallUs;
 }

@@ -6,6 +6,7 @@ import {
   type LedgerDocument,
   type Subscription,
   type Tariff,
+  type LedgerEntry,
 } from '../../core/economy/ledger/documents.ts';
 import { nameOf } from '../../core/economy/ledger/names.ts';
 import { isAccountClosure, subscriptionAt } from '../../core/economy/ledger/records.ts';
@@ -28,7 +29,6 @@ import {
 } from '../../live/client/tariff-text.ts';
 import { readDate } from '../../live/client/times.ts';
 import { currencyOf, readLedgerDocument, type LedgerReport } from '../../live/client/ledger-client.ts';
-import { entryOf } from '../../live/client/treasurer.ts';
 import { readCount } from '../../formats/numbers.ts';
 import { PREPAID_TOKENS } from '../../sim/scenario/economy/resolve-economy.ts';
 import { decodeText, SAVE_AS_UTF8 } from '../../formats/text-encoding.ts';
@@ -54,7 +54,7 @@ import { UsageError } from '../terminal/usage.ts';
 import { noticesOf } from '../../core/economy/ledger/notices.ts';
 import { findEnding, measuresInForce } from '../../core/economy/ledger/standing.ts';
 import { confirmEverywhere } from './measure-delivery.ts';
-import { readMeasure } from '../../core/economy/ledger/measures.ts';
+import { isMeasure } from '../../core/economy/ledger/measures.ts';
 import type { YesOption } from '../terminal/confirm.ts';
 import { confirmAct, requireBalance, signAct } from './acts.ts';
 import { noteFormerAccount } from './former-accounts.ts';
@@ -97,7 +97,7 @@ export function enterTariff(file: string | undefined, options: TariffOptions): P
       throw new UsageError(
         `from ${from}: ${delays.join(', and then ')}, so use --from '${formatTime(suggestedUs, log.wallUs)}' or later`,
       );
-    const draft = treasurer.draft('tariff', { ...prices, fromWallUs, noticeUs });
+    const draft = treasurer.draft({ kind: 'tariff', ...prices, fromWallUs, noticeUs });
     const isEntered = (await signAndSubmit(session, draft, options)) !== null;
     if (last !== undefined && fromWallUs !== startOfMonth(parameters, monthOf(parameters, fromWallUs)))
       printLine('The tariff starts within a month, so open accounts pay the old monthly fee for that month.');
@@ -122,9 +122,10 @@ function isTariffKnown(session: Session, wanted: TariffInput, fromWallUs: number
   }
   const [proposed] =
     log.proposals.find(([, { changes }]) =>
-      changes.some(
-        ({ what, name }) => what === numberOfChange('tariff') && isWanted(ledger.documents.get(name)?.tariff),
-      ),
+      changes.some(({ what, name }) => {
+        const entry = ledger.documents.get(name);
+        return what === numberOfChange('tariff') && entry?.kind === 'tariff' && isWanted(entry);
+      }),
     ) ?? [];
   if (proposed === undefined) return false;
   printLine(
@@ -174,7 +175,13 @@ export function enterSubscription(who: string, options: SubscribeOptions): Promi
       throw new UsageError(
         `different subscription terms already start at ${from}; start a minute later, or undo them with watershed ledger reverse`,
       );
-    const draft = treasurer.draft('subscription', { subscriber, fromWallUs, untilWallUs, prepaidTokens });
+    const draft = treasurer.draft({
+      kind: 'subscription',
+      subscriber,
+      fromWallUs,
+      untilWallUs,
+      prepaidTokens,
+    });
     await signAndSubmit(session, draft);
     await explainReopening(session, draft);
     const next = known.find((one) => one.fromWallUs > fromWallUs && one.fromWallUs < untilWallUs);
@@ -184,10 +191,10 @@ export function enterSubscription(who: string, options: SubscribeOptions): Promi
 }
 
 /** Says what a reopening does not restore. It also voids a notice, which the pod hosts must know. */
-async function explainReopening(session: Session, draft: LedgerDocument): Promise<void> {
+async function explainReopening(session: Session, draft: LedgerEntry<'subscription'>): Promise<void> {
   const { ledger, ids, treasurer } = session;
   const records = ledger.records!;
-  const { subscriber, fromWallUs } = draft.subscription!;
+  const { subscriber, fromWallUs } = draft;
   if (findEnding(records, subscriber, Math.min(fromWallUs, ledger.wallUs)) === null) return;
   printLine('Its earlier API keys stay revoked.');
   if (measuresInForce(records, subscriber, 'lock').length > 0)
@@ -228,7 +235,7 @@ export async function endSubscription(
   }
   const terms = { subscriber, fromWallUs: untilWallUs - 1, untilWallUs, prepaidTokens: last.prepaidTokens };
   noteFormerAccount(session, who, subscriber);
-  await submit(treasurer.draft('subscription', terms));
+  await submit(treasurer.draft({ kind: 'subscription', ...terms }));
   const next = ledger
     .records!.subscriptions.get(subscriber)!
     .find((one) => one.fromWallUs >= untilWallUs && !isAccountClosure(one));
@@ -250,7 +257,7 @@ export function enterPayment(
     checkIsNew(ledger.records!.payments, terms, options.on !== undefined, (one) =>
       nameOf(session.ids, 'payment', one),
     );
-    await signAndSubmit(session, treasurer.draft('payment', terms));
+    await signAndSubmit(session, treasurer.draft({ kind: 'payment', ...terms }));
     const imported = ledger.records!.payments.findLast(
       (one) =>
         one.subscriber === terms.subscriber &&
@@ -290,7 +297,7 @@ export function enterSpending(amount: string, purpose: string, options: SpendOpt
     checkIsNew(ledger.records!.spendings, terms, options.on !== undefined, (one) =>
       nameOf(session.ids, 'spending', one),
     );
-    await signAndSubmit(session, treasurer.draft('spending', terms), options);
+    await signAndSubmit(session, treasurer.draft({ kind: 'spending', ...terms }), options);
     if (subscriber !== null)
       printLine('A rebate adds credit. To pay credit out, use watershed ledger refund.');
   });
@@ -320,14 +327,12 @@ export function signDocument(file: string, options: ClusterOptions & YesOption):
   const { document, basis } = fieldsOf(readJsonInput(file), file);
   const sign = async (session: Session): Promise<void> => {
     const read = readLedgerDocument(document, session.caller.ids, `${file}: document`);
-    if (entryOf(read) === undefined) throw new UsageError(`${file} contains no entry to sign`);
     const { ids, ledger } = session;
-    if (read.spending !== null && !ledger.documents.has(nameOf(ids, 'spending', read.spending)))
-      checkIsNew(ledger.records!.spendings, read.spending, true, (one) => nameOf(ids, 'spending', one));
+    if (read.kind === 'spending' && !ledger.documents.has(nameOf(ids, 'spending', read)))
+      checkIsNew(ledger.records!.spendings, read, true, (one) => nameOf(ids, 'spending', one));
     const confirm = async (signed: LedgerDocument): Promise<void> => {
-      const action = readMeasure(signed.reversal);
-      if (action?.kind === 'refund') requireBalance(session, signed.reversal!.subscriber!);
-      if (action !== null) await confirmAct(session, signed, options);
+      if (signed.kind === 'refund') requireBalance(session, signed.subscriber);
+      if (isMeasure(signed)) await confirmAct(session, signed, options);
     };
     await signAndSubmit(
       session,

@@ -25,7 +25,7 @@ export function lockAccount(who: string, options: ReasonOptions): Promise<number
     const account = findSubscriber(session, who);
     checkLockTarget(session, who, account);
     const known = measuresInForce(ledger.records!, account, 'lock').at(-1);
-    const isRepeated = known !== undefined && known.signed.reason === reason;
+    const isRepeated = known !== undefined && known.reason === reason;
     const lock = isRepeated
       ? ledger.documents.get(known.name)!
       : draftMeasure(session, account, { kind: 'lock' }, reason);

@@ -1,6 +1,6 @@
 /** Delivers a measure to every node that enforces it, because gossip does not tell the operator when it has arrived. */
 import type { LedgerDocument } from '../../core/economy/ledger/documents.ts';
-import { measureTerms, type Action, type Measure } from '../../core/economy/ledger/measures.ts';
+import type { Action, Measure } from '../../core/economy/ledger/measures.ts';
 import type { Peer } from '../../core/kernel/peers.ts';
 import { Caller, CallFailed, readFrom } from '../../live/client/caller.ts';
 import { listMembers, type Member } from '../../live/client/members.ts';
@@ -9,6 +9,7 @@ import { escapeControls, printError, printLine } from '../terminal/lines.ts';
 import { UsageError, EXIT_TEMPORARY_FAILURE } from '../terminal/usage.ts';
 import { checkLength } from './bank-reference.ts';
 import type { Session } from './ledger-entry.ts';
+import { reversalOf } from '../../core/economy/ledger/records.ts';
 
 export const ENFORCERS = ['gateway', 'pod-host'];
 
@@ -51,21 +52,18 @@ export function draftMeasure(
   action: Action,
   reason = '',
 ): LedgerDocument {
-  return treasurer.draft('reversal', measureTerms(account, action, log.wallUs, reason));
+  return treasurer.draft({ ...action, subscriber: account, wallUs: log.wallUs, reason });
 }
 
 /** Returns the reversal of each measure. Existing ones are reused, so that a repeated command only confirms them. */
 export function draftLiftings(
-  { ledger, treasurer, log }: Session,
+  { ledger, treasurer, log, ids }: Session,
   measures: readonly Measure[],
   reason = '',
 ): LedgerDocument[] {
-  return measures.map(({ name, signed: { sort, subscriber } }) => {
-    const known = ledger.records!.reversed?.get(name)?.reversal;
-    return treasurer.draft(
-      'reversal',
-      known ?? { entry: name, sort, subscriber, wallUs: log.wallUs, reason },
-    );
+  return measures.map((measure) => {
+    const known = ledger.records!.reversed?.get(measure.name)?.reversal;
+    return treasurer.draft(known ?? reversalOf(ids, measure, log.wallUs, reason));
   });
 }
 

@@ -138,9 +138,10 @@ async function switchAccounts(session: Session, old: Peer, subscriber: Peer): Pr
   if (!records.subscriptions.has(subscriber)) {
     const { prepaidTokens } = records.subscriptions.get(old)!.at(-1)!;
     const terms = { subscriber, fromWallUs: log.wallUs, untilWallUs: NEVER_US, prepaidTokens };
-    await signAndSubmit(session, treasurer.draft('subscription', terms));
+    await signAndSubmit(session, treasurer.draft({ kind: 'subscription', ...terms }));
   }
-  await treasurer.bring(treasurer.signMemo('replacement', ids.idOf(subscriber), log.wallUs, ids.idOf(old)));
+  const accounts = { account: ids.idOf(subscriber), replaced: ids.idOf(old) };
+  await treasurer.bring(treasurer.signMemo({ kind: 'replacement', ...accounts, wallUs: log.wallUs }));
 }
 
 function printLaterSteps({ ids, ledger }: Session, old: Peer): void {
@@ -175,6 +176,6 @@ async function returnFees(session: Session, old: Peer, next: Peer): Promise<numb
     isImport: false,
     reference,
   };
-  await signAndSubmit(session, treasurer.draft('spending', rebate), { force: true });
+  await signAndSubmit(session, treasurer.draft({ kind: 'spending', ...rebate }), { force: true });
   return micros;
 }

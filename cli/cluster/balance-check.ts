@@ -1,5 +1,4 @@
 /** Keeps co-signers from paying out credit that an unreachable gateway has already paid out. */
-import { readMeasure } from '../../core/economy/ledger/measures.ts';
 import { TEMPORARY_REFUSAL } from '../../live/base/call-outcome.ts';
 import { CallFailed } from '../../live/client/caller.ts';
 import { printError } from '../terminal/lines.ts';
@@ -27,5 +26,5 @@ export function warnOfUncheckedBalance(draft: DraftItem): void {
 }
 
 function movesCredit({ terms }: DraftItem): boolean {
-  return readMeasure(terms.entry?.reversal ?? null)?.kind === 'refund';
+  return terms.entry?.kind === 'refund';
 }

@@ -11,7 +11,6 @@ import { escapeControls, printError, printLine } from '../terminal/lines.ts';
 import { describeAdmissionWaits } from '../terminal/next-steps.ts';
 import type { BoardView, DraftItem } from './board-access.ts';
 import { countNeeded } from '../../core/board/drafts.ts';
-import { nameOfDocument } from '../../core/economy/ledger/records.ts';
 import { announcedUntil } from '../../core/economy/ledger/validation.ts';
 import type { Charter } from '../../core/governance/documents/documents.ts';
 import { findShareWarnings } from '../../formats/vote-shares.ts';
@@ -27,6 +26,7 @@ import type { Peer } from '../../core/kernel/peers.ts';
 import { describeExpiry } from '../../live/client/expiry.ts';
 import { RENEW } from '../../live/cluster/deadlines.ts';
 import { findBatchWarnings } from './batch-warnings.ts';
+import { nameOfDocument } from '../../core/economy/ledger/names.ts';
 
 const TITLES: Readonly<Record<AgendaItem['kind'], string>> = {
   admission: 'Admit a node',
@@ -114,7 +114,7 @@ export function describeEntry({ log, facts }: BoardView, { hash, terms, reverses
   const { ids, wallUs, adoptedTariffs: tariffs } = log;
   const documents = new Map(reverses === null ? [] : [[nameOfDocument(ids, reverses), reverses]]);
   const known = facts.get(hash) ?? { names: [], balanceMicros: null, pods: null };
-  const { tariff } = terms.entry!;
+  const tariff = terms.entry!.kind === 'tariff' ? terms.entry : null;
   return [
     ...describeAct({ ids, ledger: { documents, tariffs, wallUs } }, terms.entry!, known),
     ...(tariff === null

@@ -15,7 +15,7 @@ import { chooseCharter, listCandidates } from './charter.ts';
 import { printDeadlines, printDraft, printItem } from './item-text.ts';
 import { draftCouncil, type CouncilChoices } from './council.ts';
 import { findBatchWarnings } from './batch-warnings.ts';
-import { readMeasure } from '../../core/economy/ledger/measures.ts';
+import { isMeasure } from '../../core/economy/ledger/measures.ts';
 
 export interface Choices extends CouncilChoices {
   readonly approve?: readonly string[];
@@ -219,7 +219,7 @@ export async function confirmSelection(
   const isHarmful = items.some(({ terms }) => findBatchWarnings(agenda, terms).length > 0);
   const isHardToUndo =
     items.some(({ kind }) => kind === 'ending') ||
-    drafts.some(({ terms }) => readMeasure(terms.entry?.reversal ?? null) !== null);
+    drafts.some(({ terms }) => terms.entry !== null && isMeasure(terms.entry));
   if ((isHarmful || isHardToUndo) && !(await confirm({ question: isHarmful ? 'Sign anyway' : 'Sign', yes })))
     throw new ClusterError('nothing was signed');
 }

@@ -1,6 +1,6 @@
 /** Finds the changes that a document would undo, because they were made while it waited for signatures. */
 import { recordsOf, tariffsOf } from '../economy/ledger/accounts.ts';
-import type { Spending } from '../economy/ledger/documents.ts';
+import { type Spending, type LedgerDocument } from '../economy/ledger/documents.ts';
 import { nameOf } from '../economy/ledger/names.ts';
 import { needsVote } from '../economy/ledger/records.ts';
 import { findCancelledTariff, findChangedBasis, findTermsError } from '../economy/ledger/validation.ts';
@@ -85,12 +85,18 @@ export function findDraftError(
     if (codeOf(error) !== 'charter-signatures') return error;
     return charter.council === null ? findCancelledTariff(tariffsOf(node), charter.wallUs, wallUs) : null;
   }
-  const { tariff, spending } = entry!;
-  if (tariff !== null && config.decided && needsVote(tariff, config.decided.tariffs))
-    return because('tariff-needs-vote');
-  const duplicate = spending && recordsOf(node).spendings.find((one) => keyOf(one) === keyOf(spending));
-  if (duplicate) return because('repeats-entry', nameOf(pure, 'spending', duplicate).slice(0, 8));
-  return (tariff && findChangedBasis(tariffsOf(node), basis)) ?? findTermsError(node, wallUs, entry!);
+  return findEntryError(node, entry!, basis) ?? findTermsError(node, wallUs, entry!);
+}
+
+function findEntryError(node: Node, entry: LedgerDocument, basis: string): Reason | null {
+  const { pure, config } = node;
+  if (entry.kind === 'tariff')
+    return config.decided && needsVote(entry, config.decided.tariffs)
+      ? because('tariff-needs-vote')
+      : findChangedBasis(tariffsOf(node), basis);
+  if (entry.kind !== 'spending') return null;
+  const duplicate = recordsOf(node).spendings.find((one) => keyOf(one) === keyOf(entry));
+  return duplicate ? because('repeats-entry', nameOf(pure, 'spending', duplicate).slice(0, 8)) : null;
 }
 
 /** Returns a key that is equal for two records of one expense. */

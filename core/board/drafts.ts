@@ -5,7 +5,6 @@
  * A council's charter is signed by the seat holders of several clusters, whose bridges exchange the draft. It is
  * submitted once the cluster has voted to join.
  */
-import { hasOneField, nameOfDocument } from '../economy/ledger/records.ts';
 import { nameOf } from '../governance/documents/hashes.ts';
 import type { Pure, Peer } from '../kernel/peers.ts';
 import type { Genesis, OperatorSignature } from '../schema/admission-documents.ts';
@@ -19,6 +18,7 @@ import {
   type Signer,
 } from './shapes.ts';
 import type { Charter } from '../governance/documents/documents.ts';
+import { nameOfDocument } from '../economy/ledger/names.ts';
 
 export const draftHash = memoizeByDocument((terms: DraftTerms, ids: Pure): string =>
   hashOf('draft', draftTermsShape, terms, ids),
@@ -51,8 +51,8 @@ export function isDraftFor(terms: DraftTerms, genesis: string, { cluster }: Gene
 /** Returns the genesis hash that the document names, or null unless the draft holds exactly one document. */
 function genesisOfDraft({ charter, entry }: DraftTerms): string | null {
   if (entry === null) return charter?.genesis ?? null;
-  if (charter !== null || !hasOneField(entry)) return null;
-  return (entry.tariff ?? entry.spending ?? entry.reversal)?.genesis ?? null;
+  // One operator enters a subscription or a payment directly.
+  return charter !== null || entry.kind === 'subscription' || entry.kind === 'payment' ? null : entry.genesis;
 }
 
 /** Returns the hashes that an operator signs: one for the draft, and one for its document. */
@@ -94,14 +94,5 @@ export function signedDocumentOf({
     operator: one.operator,
     signature: one.signatures[1]!,
   }));
-  const signed = <T extends object>(document: T | null): T | null => document && { ...document, signatures };
-  return {
-    charter: signed(charter),
-    entry: entry && {
-      ...entry,
-      tariff: signed(entry.tariff),
-      spending: signed(entry.spending),
-      reversal: signed(entry.reversal),
-    },
-  };
+  return { charter: charter && { ...charter, signatures }, entry: entry && { ...entry, signatures } };
 }

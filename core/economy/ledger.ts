@@ -45,7 +45,6 @@ import {
   type LedgerStep,
 } from './ledger/state.ts';
 import { namesVisibleTo } from './ledger/readers.ts';
-import { hasOneField, nameOfDocument } from './ledger/records.ts';
 import {
   publishRedemption,
   redeem,
@@ -62,7 +61,7 @@ import { because, type Reason } from '../wording/reason.ts';
 import { reasonShape } from '../wording/reason-shape.ts';
 import { erasure } from './erasure/erasure.ts';
 import { updateTimers } from './erasure/timers.ts';
-import { readMeasure } from './ledger/measures.ts';
+import { nameOfDocument } from './ledger/names.ts';
 
 /** An operator submits documents to any node. The reply has an error for each, or '' once it is on disk. */
 export const LEDGER_SUBMIT = kindOf('REQUEST', 11);
@@ -234,7 +233,7 @@ function onSubmit(step: LedgerStep, documents: readonly LedgerDocument[], envelo
 function acceptDocument(step: LedgerStep, document: LedgerDocument): Reason | null {
   const { node, now, state } = step;
   const { pure } = node;
-  if (hasOneField(document) && state?.documents.has(nameOfDocument(pure, document))) return null;
+  if (state?.documents.has(nameOfDocument(pure, document))) return null;
   const error = findEntryError(node, now.wallUs, document);
   if (error !== null) return error;
   if (reusesVoucher(node, document)) return because('voucher-used');
@@ -246,7 +245,7 @@ function acceptDocument(step: LedgerStep, document: LedgerDocument): Reason | nu
 function put(step: LedgerStep, name: string, document: LedgerDocument, isNews: boolean): void {
   putDocument(step, name, document, isNews);
   startCatchUp(new Step(catchUp, step));
-  if (document.tariff !== null) startCounting(new Step(storage, step));
+  if (document.kind === 'tariff') startCounting(new Step(storage, step));
 }
 
 function isFull({ state, node }: LedgerStep): boolean {
@@ -258,7 +257,6 @@ function onGossip(step: LedgerStep, { documents, isNews }: LedgerGossip, { from 
   let hasReceived = false;
   for (const document of documents) {
     if (isFull(step)) return;
-    if (!hasOneField(document)) continue;
     const name = nameOfDocument(pure, document);
     if (step.state?.documents.has(name)) continue;
     const error = findDocumentError(pure, config.genesis, config.decided?.tariffs ?? null, document);
@@ -281,8 +279,7 @@ function confirm(step: LedgerStep, n: number, isKept: boolean): void {
   const name = state.storing.get(n);
   if (name === undefined) return;
   if (isKept) state.storing.delete(n);
-  if (isKept && readMeasure(state.documents.get(name)!.reversal)?.kind === 'notice')
-    updateTimers(new Step(erasure, step));
+  if (isKept && state.documents.get(name)!.kind === 'notice') updateTimers(new Step(erasure, step));
   for (const one of state.waiting) {
     const isMatch = one.names.map((other) => other === name);
     one.names = one.names.map((other, i) => (isMatch[i] ? '' : other));

@@ -153,6 +153,13 @@ export class ByteReader {
     return this.bytes[this.position++];
   }
 
+  /** Consumes the next two bytes if they are these. */
+  skipPair(first: number, second: number): boolean {
+    const isThere = this.bytes[this.position] === first && this.bytes[this.position + 1] === second;
+    if (isThere) this.position += 2;
+    return isThere;
+  }
+
   /** Consumes the next byte if it is one of `count` values from `first` on. Returns its 1-based place among them, or 0. */
   skipFrom(first: number, count: number, step: 1 | -1): number {
     const place = (this.bytes[this.position] - first) * step + 1;

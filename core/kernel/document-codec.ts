@@ -1,7 +1,15 @@
 import { assert } from './assert.ts';
 import { type Ids, type Peer, type Pure, ACCELERATOR, DISK, KEYS, NETWORK, OBSERVER } from './peers.ts';
 import { ByteReader, ByteWriter, MAX_CHAR_CODES, measureText, measureVarint } from './bytes.ts';
-import type { Ref, Shape } from './shape.ts';
+import { type Ref, type Shape, caseOf, kindIndexOf } from './shape.ts';
+import {
+  currentVersionOf,
+  restoreValue,
+  upgradeValue,
+  VERSION_BYTES,
+  VERSION_MARK,
+  type VersionedShape,
+} from './versions.ts';
 
 const DEVICES: readonly Peer[] = [DISK, ACCELERATOR, OBSERVER, KEYS, NETWORK];
 
@@ -94,7 +102,13 @@ export class DocumentEncoder {
         writer.varint((value as unknown[]).length);
         for (const item of value as unknown[]) this.value(shape.item, item);
         return;
+      case 'variant':
+        if (shape.earlier.length > 0 && this.writeVersion(shape, value)) return;
+        writer.varint(kindIndexOf(shape, value));
+        this.value(caseOf(shape, value), value);
+        return;
       case 'record': {
+        if (shape.earlier.length > 0 && this.writeVersion(shape, value)) return;
         const fields = value as Record<string, unknown>;
         if (shape.added > 0) {
           const bits = bitsOfAdded(shape, fields);
@@ -110,6 +124,15 @@ export class DocumentEncoder {
       default:
         throw new TypeError(`a ${shape.tag} shape is for node state only and cannot be encoded`);
     }
+  }
+
+  /** Writes a value's version. If that is an earlier one, it also writes the value, and returns true. */
+  private writeVersion(shape: VersionedShape, value: unknown): boolean {
+    const stored = restoreValue(shape, value);
+    const version = stored?.version ?? currentVersionOf(shape);
+    if (version > 1) for (const byte of [...VERSION_MARK, version]) this.writer.byte(byte);
+    if (stored !== null) this.value(stored.shape, stored.value);
+    return stored !== null;
   }
 }
 
@@ -244,7 +267,18 @@ export class Decoder {
         for (let i = 0; i < count && reader.refusal === null; i++) items.push(this.value(shape.item));
         return items;
       }
+      case 'variant': {
+        const upgraded = shape.earlier.length > 0 ? this.readEarlier(shape) : undefined;
+        if (upgraded !== undefined) return upgraded;
+        const index = reader.varint();
+        if (index < shape.names.length)
+          return { kind: shape.names[index], ...(this.value(shape.shapes[index]) as object) };
+        reader.refuse('out-of-range');
+        return null;
+      }
       case 'record': {
+        const upgraded = shape.earlier.length > 0 ? this.readEarlier(shape) : undefined;
+        if (upgraded !== undefined) return upgraded;
         const fields: Record<string, unknown> = {};
         const bits =
           shape.added > 0
@@ -270,6 +304,19 @@ export class Decoder {
         throw new TypeError(`a ${shape.tag} shape is for node state only and cannot be encoded`);
     }
   }
+
+  /** Reads a value's version. If that is an earlier one, it also reads and converts the value. Otherwise it returns undefined. */
+  private readEarlier(shape: VersionedShape): object | null | undefined {
+    const { reader } = this;
+    const isMarked = reader.skipPair(...VERSION_MARK);
+    const version = isMarked ? reader.byte() : 1;
+    if (version === currentVersionOf(shape)) return undefined;
+    if (version > currentVersionOf(shape) || (isMarked && version < 2)) reader.refuse('bad-version');
+    const stored = reader.refusal === null ? this.value(shape.earlier[version - 1].shape) : null;
+    const value = reader.refusal === null ? upgradeValue(shape, version, stored) : null;
+    if (value === null) reader.refuse('out-of-range');
+    return value;
+  }
 }
 
 export function numberOf(place: number, numbers: readonly Peer[]): Peer {
@@ -291,6 +338,8 @@ export function renumber(shape: Shape, value: unknown, numbers: readonly Peer[])
       }
       return fields;
     }
+    case 'variant':
+      return renumber(caseOf(shape, value), value, numbers);
     case 'shared':
       return renumber(shape.shape, value, numbers);
     default:
@@ -298,6 +347,7 @@ export function renumber(shape: Shape, value: unknown, numbers: readonly Peer[])
   }
 }
 
+/** Returns the encoded size. Each peer counts as a full id, and each value as its current version. */
 export function sizeOfValue(shape: Shape, value: unknown): number {
   switch (shape.tag) {
     case 'integer':
@@ -326,16 +376,26 @@ export function sizeOfValue(shape: Shape, value: unknown): number {
     }
     case 'record': {
       const fields = value as Record<string, unknown>;
-      let sizeBytes = Number(shape.added > 0 && bitsOfAdded(shape, fields) > 0);
+      let sizeBytes = sizeOfVersion(shape) + Number(shape.added > 0 && bitsOfAdded(shape, fields) > 0);
       const count = countWritten(shape, fields);
       for (let i = 0; i < count; i++) sizeBytes += sizeOfValue(shape.shapes[i], fields[shape.names[i]]);
       return sizeBytes;
     }
+    case 'variant':
+      return (
+        sizeOfVersion(shape) +
+        measureVarint(kindIndexOf(shape, value)) +
+        sizeOfValue(caseOf(shape, value), value)
+      );
     case 'shared':
       return sizeOfValue(shape.shape, value);
     default:
       return 0;
   }
+}
+
+export function sizeOfVersion({ earlier }: VersionedShape): number {
+  return earlier.length > 0 ? VERSION_BYTES : 0;
 }
 
 function isLate(shape: Shape): boolean {

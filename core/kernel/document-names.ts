@@ -14,7 +14,7 @@ type NameOf<T extends Record<string, Shape>> = <S extends keyof T & string>(
  */
 export function createDocumentNamer<T extends Record<string, Shape>>(termsOf: T): NameOf<T> {
   const shapes = new Map(
-    Object.entries(termsOf).map(([sort, terms]) => [sort, record({ sort: text(16), terms })]),
+    Object.entries(termsOf).map(([sort, terms]) => [sort, record({ sort: text(32), terms })]),
   );
   const known = new WeakMap<Pure, WeakMap<object, string>>();
   return (pure, sort, terms) => {

@@ -1,14 +1,29 @@
 /** Converts a value of a core shape to JSON, replacing peer numbers with names or ids. */
 import { measureText } from './bytes.ts';
 import type { Ids, Peer } from './peers.ts';
-import type { Ref, Shape } from './shape.ts';
+import { type Ref, type Shape, caseOf, kindIndexOf } from './shape.ts';
+import { currentVersionOf, restoreValue, upgradeValue, type VersionedShape } from './versions.ts';
 
 export function toJson<T>(shape: Shape<T>, value: T, nameOf: (peer: Peer) => string): unknown {
   return write(shape as Shape, value, nameOf);
 }
 
+function isVersioned(shape: Shape): shape is VersionedShape {
+  return (shape.tag === 'record' || shape.tag === 'variant') && shape.earlier.length > 0;
+}
+
+/** A value of a type's version 1 has no `storedVersion`. */
 function write(shape: Shape, value: unknown, nameOf: (peer: Peer) => string): unknown {
+  if (!isVersioned(shape)) return writeFields(shape, value, nameOf);
+  const stored = restoreValue(shape, value) ?? { version: currentVersionOf(shape), shape, value };
+  const json = writeFields(stored.shape, stored.value, nameOf) as object;
+  return stored.version === 1 ? json : { storedVersion: stored.version, ...json };
+}
+
+function writeFields(shape: Shape, value: unknown, nameOf: (peer: Peer) => string): unknown {
   switch (shape.tag) {
+    case 'variant':
+      return { [shape.names[kindIndexOf(shape, value)]]: write(caseOf(shape, value), value, nameOf) };
     case 'coded':
       return shape.coding.toJson(value).text;
     case 'peer':
@@ -48,7 +63,27 @@ export function fromJson<T>(shape: Shape<T>, json: unknown, ids: Ids, place: str
 }
 
 function read(shape: Shape, json: unknown, ids: Ids, place: string, beside = {}): unknown {
+  if (!isVersioned(shape)) return readFields(shape, json, ids, place, beside);
+  const { storedVersion: version = 1 } = fieldsOf(json, place);
+  const current = currentVersionOf(shape);
+  if (version === current) return readFields(shape, json, ids, place);
+  const old = typeof version === 'number' ? shape.earlier[version - 1] : undefined;
+  if (old === undefined) throw jsonError(`${place}.storedVersion`, `a version up to ${current}`, version);
+  const stored = readFields(old.shape, { ...old.omitted, ...(json as object) }, ids, place);
+  const value = upgradeValue(shape, version as number, stored);
+  if (value === null) throw jsonError(place, 'a valid document', json);
+  return value;
+}
+
+function readFields(shape: Shape, json: unknown, ids: Ids, place: string, beside = {}): unknown {
   switch (shape.tag) {
+    case 'variant': {
+      const fields = fieldsOf(json, place);
+      const [kind, other] = shape.names.filter((name) => name in fields);
+      if (kind === undefined || other !== undefined)
+        throw jsonError(place, `one of ${shape.names.join(', ')}`, json);
+      return { kind, ...(read(caseOf(shape, { kind }), fields[kind], ids, `${place}.${kind}`) as object) };
+    }
     case 'integer':
       if (Number.isSafeInteger(json) && (json as number) >= shape.least && (json as number) <= shape.most)
         return json;

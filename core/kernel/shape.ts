@@ -1,5 +1,6 @@
 import type { Digest } from './digest.ts';
 import type { Peer } from './peers.ts';
+import type { EarlierVersion } from './versions.ts';
 
 /**
  * A runtime type description (schema) for message bodies and node state.
@@ -30,6 +31,15 @@ export type Shape<T = unknown> =
       /** The number of trailing `addedField` fields, and the marker byte that signals the presence of the first alone. */
       readonly added: number;
       readonly widerMark: number;
+      readonly earlier: readonly EarlierVersion<unknown>[];
+      readonly of?: T;
+    }
+  | {
+      readonly tag: 'variant';
+      /** The kinds, and the record of each. */
+      readonly names: readonly string[];
+      readonly shapes: readonly Shape[];
+      readonly earlier: readonly EarlierVersion<unknown>[];
       readonly of?: T;
     }
   | { readonly tag: 'table'; readonly key: Shape; readonly value: Shape; readonly of?: T }
@@ -86,6 +96,8 @@ interface Parts {
   readonly make?: (() => Own) | null;
 }
 
+const NONE: readonly never[] = [];
+
 /**
  * Creates every shape with the same fields in the same order, so that code that walks over shapes stays monomorphic.
  */
@@ -93,7 +105,7 @@ function createShape<T>(tag: Shape['tag'], parts: Parts): Shape<T> {
   const { least = 0, most = 0, maxBytes = 0, maxItems = 0, names = [], shapes = [] } = parts;
   const { item = null, isLate = false, isAdded = false, added = 0, widerMark = 0 } = parts;
   const { key = null, value = null, shape = null, make = null, coding = null } = parts;
-  const ofItems = { item, isLate, isAdded, added, widerMark, key, value, shape, make, coding };
+  const ofItems = { item, isLate, isAdded, added, widerMark, key, value, shape, make, coding, earlier: NONE };
   const all = { tag, least, most, maxBytes, maxItems, names, shapes, ...ofItems };
   return all as unknown as Shape<T>;
 }
@@ -129,9 +141,8 @@ export function trailingField<T>(item: Shape<T>): Shape<T | null> {
 }
 
 /**
- * An optional field appended to a record type that has already been stored or signed. While it is null, the record's
- * bytes are unchanged. Such fields must come last. A record may have up to seven of them if its first field
- * is optional, or two if its first field is a short string or list.
+ * An optional field that takes no bytes while it is null. Such fields come last. A record may have up to seven of them if its
+ * first field is optional, or two if that is a short string or list. To extend a stored type, use `versioned` instead.
  */
 export function addedField<T>(item: Shape<T>): Shape<T | null> {
   return createShape('optional', { item: item as Shape, isAdded: true });
@@ -147,6 +158,23 @@ export function record<F extends Record<string, Shape>>(fields: F): Shape<{ [K i
   const added = shapes.length - 1 - shapes.findLastIndex(isPlain);
   const widerMark = added > 0 ? markBefore(shapes[0]) : 0;
   return createShape('record', { names: Object.keys(fields), shapes, added, widerMark });
+}
+
+/** The values of a variant: the fields of one of its records, and `kind`, which names that record. */
+type VariantOf<Cases> = { [K in keyof Cases]: { readonly kind: K } & Of<Cases[K]> }[keyof Cases];
+
+/** A tagged union of records. The position of a kind is stored, so add new kinds at the end. */
+export function variant<Cases extends Record<string, Shape>>(cases: Cases): Shape<VariantOf<Cases>> {
+  return createShape('variant', { names: Object.keys(cases), shapes: Object.values(cases) });
+}
+
+export function kindIndexOf({ names }: Extract<Shape, { tag: 'variant' }>, value: unknown): number {
+  return names.indexOf((value as { kind: string }).kind);
+}
+
+/** Returns the record that describes a variant's value. */
+export function caseOf(shape: Extract<Shape, { tag: 'variant' }>, value: unknown): Shape {
+  return shape.shapes[kindIndexOf(shape, value)];
 }
 
 /** Returns a byte that no encoded value of the shape starts with. */
@@ -203,6 +231,8 @@ export function visitRefs(shape: Shape, value: unknown, visit: (found: Ref) => v
       }
       return;
     }
+    case 'variant':
+      return visitRefs(caseOf(shape, value), value, visit);
     case 'table':
       for (const item of (value as Map<unknown, unknown>).values()) visitRefs(shape.value, item, visit);
       return;
@@ -228,6 +258,7 @@ function findRefs(shape: Shape): boolean {
     case 'list':
       return mayHoldRefs(shape.item);
     case 'record':
+    case 'variant':
       return shape.shapes.some(mayHoldRefs);
     case 'table':
       return mayHoldRefs(shape.key) || mayHoldRefs(shape.value);

@@ -2,7 +2,7 @@ import { assert } from './assert.ts';
 import { Digest } from './digest.ts';
 import { GrowingMap, aggregateMap } from './growing-map.ts';
 import { DISK, type Peer } from './peers.ts';
-import type { Own, Ref, Shape } from './shape.ts';
+import { type Own, type Ref, type Shape, caseOf, kindIndexOf } from './shape.ts';
 
 /** Returns a deep copy that shares only immutable values with the original. */
 export function cloneValue<T>(shape: Shape<T>, value: T): T {
@@ -16,13 +16,15 @@ function clone(shape: Shape, value: unknown): unknown {
     case 'list':
       return (value as unknown[]).map((item) => clone(shape.item, item));
     case 'record': {
-      const copy: Record<string, unknown> = {};
       const fields = value as Record<string, unknown>;
+      const copy: Record<string, unknown> = shape.earlier.length > 0 ? { ...fields } : {};
       for (let i = 0; i < shape.names.length; i++) {
         copy[shape.names[i]] = clone(shape.shapes[i], fields[shape.names[i]]);
       }
       return copy;
     }
+    case 'variant':
+      return { ...(value as object), ...(clone(caseOf(shape, value), value) as object) };
     case 'table': {
       const copy = value instanceof GrowingMap ? new GrowingMap() : new Map<unknown, unknown>();
       for (const [key, item] of value as Map<unknown, unknown>) copy.set(key, clone(shape.value, item));
@@ -104,6 +106,10 @@ function fold(shape: Shape, value: unknown, digest: Digest, rank: Rank): void {
       }
       return;
     }
+    case 'variant':
+      digest.word(kindIndexOf(shape, value));
+      fold(caseOf(shape, value), value, digest, rank);
+      return;
     case 'table': {
       const sum =
         value instanceof GrowingMap && rank.folded !== undefined
@@ -206,6 +212,10 @@ function diff(shape: Shape, left: unknown, right: unknown, path: string, say: Em
         const below = path === '' ? name : `${path}.${name}`;
         diff(shape.shapes[i], (left as never)[name] ?? null, (right as never)[name] ?? null, below, say);
       }
+      return;
+    case 'variant':
+      if (caseOf(shape, left) === caseOf(shape, right)) diff(caseOf(shape, left), left, right, path, say);
+      else emitDifference(path, left, right, say);
       return;
     case 'table': {
       const leftMap = left as Map<unknown, unknown>;

@@ -5,12 +5,13 @@ import { certificateShape, seedShape } from './admission-documents.ts';
 import { addedField, flag, integer, list, optional, record, text, type Of } from '../kernel/shape.ts';
 import {
   absenceRecordShape,
-  hostReleasesShape,
   knownHostsRecordShape,
   podMetadataShape,
   podRecordShape,
 } from './pod-records.ts';
 import { stagedRecordShape } from './pod-chunks.ts';
+import { versioned } from '../kernel/versions.ts';
+import { diskRecordVersion1 } from '../../migrations/records/disk-records.ts';
 
 /** A node's disk is a key-value store. Keys are strings such as `node` or `agent/…`, ordered by code unit. */
 const MAX_DISK_KEY_BYTES = 160;
@@ -37,8 +38,7 @@ export const featureName = text(32);
 export const featureDocument = text(1 << 16);
 const featureRecordShape = record({ feature: featureName, document: featureDocument });
 
-/** A union of all record types: exactly one field is not null. */
-export const diskRecordShape = record({
+const recordKinds = {
   node: optional(nodeRecordShape),
   membership: optional(membershipRecordShape),
   agent: optional(agentRecordShape),
@@ -52,8 +52,9 @@ export const diskRecordShape = record({
   feature: addedField(featureRecordShape),
   podAbsence: addedField(absenceRecordShape),
   podStaged: addedField(stagedRecordShape),
-  podReleases: addedField(hostReleasesShape),
-});
+};
+/** A union of all record types: at most one field is not null. */
+export const diskRecordShape = versioned(record(recordKinds), diskRecordVersion1(recordKinds));
 export type DiskRecord = Readonly<Of<typeof diskRecordShape>>;
 
 /** Returns false for records that a backup must not restore: counters (risk of reuse), agents and transfers (may have ended). */
@@ -77,7 +78,6 @@ export function recordOf(sort: Partial<DiskRecord>): DiskRecord {
     feature: sort.feature ?? null,
     podAbsence: sort.podAbsence ?? null,
     podStaged: sort.podStaged ?? null,
-    podReleases: sort.podReleases ?? null,
   };
 }
 

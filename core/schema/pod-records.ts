@@ -107,8 +107,6 @@ export const knownHostsRecordShape = record({
 });
 /** On disk while a host is in quarantine or has an unconfirmed clock jump, whose length is `unconfirmedUs` (R6.2-2). */
 export const absenceRecordShape = record({ isQuarantined: flag, unconfirmedUs: integer });
-/** Whether each other pod host was last known to run a release after 0.5.0. */
-export const hostReleasesShape = list(record({ host: peer, isUpgraded: flag }), MAX_KNOWN_HOSTS);
 const podRecordFields = record({
   pod: podId,
   copy: podCopyShape,
@@ -119,7 +117,6 @@ export const podRecordShape: Shape<WithOptional<Of<typeof podRecordFields>, 'pol
 
 export const KNOWN_HOSTS_KEY = 'pods';
 export const ABSENCE_KEY = 'pods-absence';
-export const RELEASES_KEY = 'pods-releases';
 export const podKey = (pod: string): string => `pod/${pod}`;
 export const metadataKey = (pod: string): string => `pod-law/${pod}`;
 /** The key of the counters that a host keeps for a pod after dropping its replica. They are stored as an empty replica. */

@@ -15,7 +15,7 @@ import type { Shape } from '../../core/kernel/shape.ts';
 import type { LiveIds } from '../base/identity.ts';
 import { fieldsOf, fromJson, JsonError } from '../base/json-shape.ts';
 import { readReceipt } from './receipts.ts';
-import { NO_LEDGER_DOCUMENT, readBillingInfo, type BillingInfo } from './ledger-client.ts';
+import { readBillingInfo, type BillingInfo } from './ledger-client.ts';
 
 /** The cluster's charge for one usage record. */
 interface ReportedLine {
@@ -106,7 +106,7 @@ export function checkBill(
   month: number,
 ): CheckedBill {
   const { subscriber, subscriptions, billing } = account;
-  const documents = subscriptions.map((subscription) => ({ ...NO_LEDGER_DOCUMENT, subscription }));
+  const documents = subscriptions.map((subscription) => ({ kind: 'subscription' as const, ...subscription }));
   // Subscribers get no receipts for daily storage, so the records signed by pod hosts are used.
   const stored = account.receipts.filter(isStorageUse);
   const own = [...receipts.filter((one) => !isStorageUse(one)), ...stored].filter(

@@ -1,7 +1,6 @@
 /** What a ledger entry affects. Signers see these facts beside the entry, but do not sign them. */
 import { MAX_DRAFTS } from '../../core/board/shapes.ts';
-import { documentId, type LedgerDocument } from '../../core/economy/ledger/documents.ts';
-import { readMeasure } from '../../core/economy/ledger/measures.ts';
+import { documentId, type LedgerDocument, entriesOf } from '../../core/economy/ledger/documents.ts';
 import { isAccountClosure, subscriberOf } from '../../core/economy/ledger/records.ts';
 import type { Ids, Peer } from '../../core/kernel/peers.ts';
 import {
@@ -16,7 +15,7 @@ import {
   type Of,
 } from '../../core/kernel/shape.ts';
 import type { HostedPod } from '../http/pods/account-pods.ts';
-import { memosOf, namesOf, type LedgerReport } from './ledger-client.ts';
+import { namesOf, type LedgerReport } from './ledger-client.ts';
 
 const podTotalsShape = record({
   count: integer,
@@ -43,13 +42,12 @@ export function namesIn(
   ledger: Pick<LedgerReport, 'memos' | 'records'>,
   ids: Ids,
 ): EntryFacts['names'] {
-  const action = readMeasure(document.reversal);
-  const recipient = action?.kind === 'refund' ? action.to : null;
+  const recipient = document.kind === 'refund' ? document.to : null;
   const names = namesOf(ledger, ids);
   // A replaced account has passed its name on, but its credit and its pods are still that member's.
   const formerNameOf = (account: Peer): string => {
-    const memo = memosOf(ledger, 'replacement').findLast((one) => one.text === ids.idOf(account));
-    const name = [...names].find(([successor]) => ids.idOf(successor) === memo?.subject)?.[1];
+    const memo = entriesOf(ledger.memos, 'replacement').findLast((one) => one.replaced === ids.idOf(account));
+    const name = [...names].find(([successor]) => ids.idOf(successor) === memo?.account)?.[1];
     return name ? `old account of ${name}` : '';
   };
   return [...names]
@@ -58,10 +56,9 @@ export function namesIn(
 }
 
 /** Returns the pod that an entry affects, `all` for all pods of its account, or null. */
-export function podScopeOf({ subscription, reversal }: LedgerDocument): number | 'all' | null {
-  if (subscription !== null && isAccountClosure(subscription)) return 'all';
-  const action = readMeasure(reversal);
-  return action !== null && 'pod' in action ? (action.pod ?? 'all') : null;
+export function podScopeOf(document: LedgerDocument): number | 'all' | null {
+  if (document.kind === 'subscription' && isAccountClosure(document)) return 'all';
+  return 'pod' in document ? (document.pod ?? 'all') : null;
 }
 
 export function sumPods(pods: readonly HostedPod[], scope: number | 'all', isPartial: boolean): PodTotals {

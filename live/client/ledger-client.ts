@@ -5,12 +5,12 @@ import {
   ledgerDocumentShape,
   tariffShape,
   type LedgerDocument,
-  type Reversal,
   type Tariff,
+  entriesOf,
 } from '../../core/economy/ledger/documents.ts';
-import type { MemoTopic } from '../../core/economy/ledger/memos.ts';
+import { type Memo, isMemo } from '../../core/economy/ledger/memos.ts';
 import { compareTexts } from '../../core/kernel/texts.ts';
-import { collectRecords, nameOfDocument, type Records } from '../../core/economy/ledger/records.ts';
+import { collectRecords, type Records } from '../../core/economy/ledger/records.ts';
 import type { TariffInForce } from '../../core/economy/ledger/tariffs.ts';
 import type { Ids, Peer } from '../../core/kernel/peers.ts';
 import type { Identity, LiveIds } from '../base/identity.ts';
@@ -18,16 +18,9 @@ import { fieldsOf, fromJson, JsonError } from '../base/json-shape.ts';
 import { rethrowAsCallFailed } from './caller.ts';
 import { GatewayCalls, GatewayRefused } from './gateway-calls.ts';
 import { resolveUrl } from './members.ts';
+import { nameOfDocument } from '../../core/economy/ledger/names.ts';
 
 const WAIT_MS = 5_000;
-
-export const NO_LEDGER_DOCUMENT: LedgerDocument = {
-  tariff: null,
-  subscription: null,
-  payment: null,
-  spending: null,
-  reversal: null,
-};
 
 /** The fields that all billing responses share. */
 export interface BillingInfo {
@@ -78,8 +71,6 @@ interface Charges {
   readonly dueMicros: number;
 }
 
-type Memo = Pick<Reversal, 'entry' | 'reason' | 'wallUs'>;
-
 export interface LedgerReport extends BillingInfo {
   /** The raw JSON that `readBillingInfo` parses. */
   readonly prices: object;
@@ -97,18 +88,9 @@ export interface LedgerReport extends BillingInfo {
   readonly silent: readonly string[];
 }
 
-export function memosOf(
-  { memos }: Pick<LedgerReport, 'memos'>,
-  topic: MemoTopic,
-): { subject: string; text: string; wallUs: number }[] {
-  return memos
-    .filter(({ entry }) => entry.startsWith(`${topic} `))
-    .map(({ entry, reason, wallUs }) => ({ subject: entry.slice(topic.length + 1), text: reason, wallUs }));
-}
-
 /** Returns every account, with '' if it has no name. */
 export function namesOf(ledger: Pick<LedgerReport, 'memos' | 'records'>, ids: Ids): Map<Peer, string> {
-  const given = new Map(memosOf(ledger, 'name').map(({ subject, text }) => [subject, text]));
+  const given = new Map(entriesOf(ledger.memos, 'name').map(({ account, name }) => [account, name]));
   return new Map(
     [...(ledger.records?.subscriptions ?? [])].map(([peer, all]) => [
       peer,
@@ -173,20 +155,22 @@ export async function readLedger(
     .flatMap((one) => (one['charges'] ?? []) as Charges[])
     .sort((left, right) => left.micros - right.micros);
   const charges = new Map(sums.map((one) => [one.id, one]));
-  return { ...reported, ...mergeLedgers(all, ids), memos: mergeMemos(all), charges, silent };
+  return { ...reported, ...mergeLedgers(all, ids), memos: mergeMemos(all, ids), charges, silent };
 }
 
-function mergeMemos(answers: readonly Record<string, unknown>[]): Memo[] {
+function mergeMemos(answers: readonly Record<string, unknown>[], ids: Ids): Memo[] {
   const distinct = new Map(
-    answers.flatMap(({ memos }) => memos as Memo[]).map((memo) => [JSON.stringify(memo), memo]),
+    answers.flatMap(({ memos }) => memos as unknown[]).map((memo) => [JSON.stringify(memo), memo]),
   );
-  return sortMemos([...distinct.values()]);
+  return memosIn([...distinct.values()].map((memo) => readLedgerDocument(memo, ids, 'answer: memos')));
 }
 
-export function sortMemos(memos: readonly Memo[]): Memo[] {
-  return memos.toSorted(
-    (left, right) => left.wallUs - right.wallUs || compareTexts(left.reason, right.reason),
-  );
+/** Returns the memos, oldest first. Of two names with one date, the later in the alphabet is last, and so applies. */
+export function memosIn(documents: Iterable<LedgerDocument>): Memo[] {
+  const textOf = (memo: Memo): string => (memo.kind === 'name' ? memo.name : '');
+  return [...documents]
+    .filter(isMemo)
+    .sort((left, right) => left.wallUs - right.wallUs || compareTexts(textOf(left), textOf(right)));
 }
 
 /** Merges what one or more gateways tell an operator. */
@@ -210,7 +194,7 @@ export function mergeLedgers(
 }
 
 export function readLedgerDocument(json: unknown, ids: Ids, place: string): LedgerDocument {
-  return fromJson(ledgerDocumentShape, { ...NO_LEDGER_DOCUMENT, ...fieldsOf(json, place) }, ids, place);
+  return fromJson(ledgerDocumentShape, json, ids, place);
 }
 
 /** Two gateways store each account and one may lack the latest usage, so the larger bill is used. */

@@ -1,20 +1,19 @@
 /** Signs an operator's ledger documents locally and submits them to a node, which distributes them. */
 import { takesOneSignature } from '../../core/economy/ledger/validation.ts';
 import { LEDGER_SUBMIT, LEDGER_SUBMITTED } from '../../core/economy/ledger.ts';
-import type { LedgerDocument } from '../../core/economy/ledger/documents.ts';
-import { memoTerms } from '../../core/economy/ledger/memos.ts';
-import { nameOfDocument } from '../../core/economy/ledger/records.ts';
+import {
+  type LedgerDocument,
+  type EntryKind,
+  type EntryTerms,
+  type LedgerEntry,
+} from '../../core/economy/ledger/documents.ts';
+import type { MemoKind } from '../../core/economy/ledger/memos.ts';
 import type { Peer } from '../../core/kernel/peers.ts';
 import { countSigners } from '../../core/trust/signatures.ts';
 import { signHash } from '../base/identity.ts';
 import { CallFailed, rejection, type Caller } from './caller.ts';
 import type { DecisionLog } from './decision-log.ts';
-import { NO_LEDGER_DOCUMENT } from './ledger-client.ts';
-
-type Terms<Sort extends keyof LedgerDocument> = Omit<
-  NonNullable<LedgerDocument[Sort]>,
-  'genesis' | 'signatures'
->;
+import { nameOfDocument } from '../../core/economy/ledger/names.ts';
 
 export class Treasurer {
   private readonly caller: Caller;
@@ -28,9 +27,8 @@ export class Treasurer {
     this.genesis = genesis;
   }
 
-  draft<Sort extends keyof LedgerDocument>(sort: Sort, terms: Terms<Sort>): LedgerDocument {
-    const signed = { genesis: this.genesis, ...terms, signatures: [] };
-    return { ...NO_LEDGER_DOCUMENT, [sort]: signed };
+  draft<Kind extends EntryKind>(terms: EntryTerms<Kind> & { readonly kind: Kind }): LedgerEntry<Kind> {
+    return { genesis: this.genesis, ...terms, signatures: [] } as unknown as LedgerEntry<Kind>;
   }
 
   /** Throws if the key does not belong to a current operator. */
@@ -43,24 +41,23 @@ export class Treasurer {
     throw new CallFailed(`this key does not belong to an operator of ${cluster}: operators are ${names}`);
   }
 
-  sign(document: LedgerDocument): LedgerDocument {
+  sign<Entry extends LedgerDocument>(document: Entry): Entry {
     const { operator } = this;
     const { ids, identity } = this.caller;
-    const [sort, signed] = entryOf(document);
-    const others = signed.signatures.filter((one) => one.operator !== operator);
+    const others = document.signatures.filter((one) => one.operator !== operator);
     const signature = signHash(identity, nameOfDocument(ids, document));
-    return { ...document, [sort]: { ...signed, signatures: [...others, { operator, signature }] } };
+    return { ...document, signatures: [...others, { operator, signature }] };
   }
 
-  signMemo(...terms: Parameters<typeof memoTerms>): LedgerDocument {
-    return this.sign(this.draft('reversal', memoTerms(...terms)));
+  signMemo(terms: EntryTerms<MemoKind>): LedgerDocument {
+    return this.sign(this.draft(terms));
   }
 
   /** Returns the number of missing signatures. Incoming payments and tariffs that go to a vote need only one. */
   lacking(document: LedgerDocument): number {
     const { authority, archive } = this.log;
-    const [sort, { signatures }] = entryOf(document);
-    const isEntry = takesOneSignature(document) || (sort === 'tariff' && archive !== null);
+    const { kind, signatures } = document;
+    const isEntry = takesOneSignature(document) || (kind === 'tariff' && archive !== null);
     const name = nameOfDocument(this.caller.ids, document);
     const signers = countSigners(this.caller.ids, authority, name, signatures);
     return Math.max(0, (isEntry ? 1 : authority.threshold) - signers);
@@ -72,13 +69,4 @@ export class Treasurer {
     const error = errors.find((one) => one !== '');
     if (error !== undefined) throw rejection(`${this.caller.card.name} rejected the document`, error);
   }
-}
-
-export type LedgerEntryByKind = { [Sort in keyof LedgerDocument]: [Sort, NonNullable<LedgerDocument[Sort]>] };
-
-/** Returns the kind and value of a document's only non-null field. */
-export function entryOf(document: LedgerDocument): LedgerEntryByKind[keyof LedgerDocument] {
-  return Object.entries(document).find(
-    ([, value]) => value !== null,
-  ) as LedgerEntryByKind[keyof LedgerDocument];
 }

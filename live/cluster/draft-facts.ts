@@ -1,10 +1,9 @@
 /** What this node alone knows about the waiting ledger entries, for operators who sign without a gateway. */
 import type { DraftState } from '../../core/board/shapes.ts';
 import { recordsOf } from '../../core/economy/ledger/accounts.ts';
-import { isMemo } from '../../core/economy/ledger/memos.ts';
 import { subscriberOf } from '../../core/economy/ledger/records.ts';
 import { namesIn, podScopeOf, sumPods, type EntryFacts } from '../client/entry-facts.ts';
-import { sortMemos } from '../client/ledger-client.ts';
+import { memosIn } from '../client/ledger-client.ts';
 import { shownDocumentsOf } from '../http/economy/cleared-names.ts';
 import { listPods } from '../http/pods/account-pods.ts';
 import type { BoardReplica } from './board-replica.ts';
@@ -15,8 +14,7 @@ export function listDraftFacts(
 ): { hash: string; facts: EntryFacts }[] {
   if (states.length === 0) return [];
   const { node } = driver;
-  const memos = [...shownDocumentsOf(node).values()].flatMap(({ reversal }) => reversal ?? []).filter(isMemo);
-  const ledger = { records: recordsOf(node), memos: sortMemos(memos) };
+  const ledger = { records: recordsOf(node), memos: memosIn(shownDocumentsOf(node).values()) };
   return states.flatMap(({ hash, fault: error, reverses }) => {
     const { entry } = board.drafts.get(hash)!.terms;
     if (entry === null || error !== '') return [];

@@ -17,7 +17,6 @@ import {
 } from '../../core/board/shapes.ts';
 import { hasAddress, validCertificateOf } from '../../core/board/supply.ts';
 import { LEDGER_SUBMIT, LEDGER_SUBMITTED } from '../../core/economy/ledger.ts';
-import { nameOfDocument } from '../../core/economy/ledger/records.ts';
 import { CLUSTER } from '../../core/governance/documents/documents.ts';
 import { nameOf } from '../../core/governance/documents/hashes.ts';
 import { GOVERNANCE_SUBMIT, GOVERNANCE_SUBMITTED } from '../../core/governance/governance.ts';
@@ -32,6 +31,7 @@ import type { BoardReplica } from './board-replica.ts';
 import { findJoinedCouncil } from '../../core/governance/councils/following.ts';
 import { relationsOf } from '../../core/board/relations.ts';
 import { OWN_PROTOCOL_HEADER } from '../base/protocol.ts';
+import { nameOfDocument } from '../../core/economy/ledger/names.ts';
 
 const CALL_MS = 10_000;
 const MAX_DESCRIPTION_BYTES = 1_000_000;
@@ -48,7 +48,7 @@ export function listDraftStates(replica: BoardReplica): DraftState[] {
     .map(([hash, { terms }]) => ({
       hash,
       fault: explain(findError(replica, terms) ?? ''),
-      reverses: ledger?.documents.get(terms.entry?.reversal?.entry ?? '') ?? null,
+      reverses: terms.entry?.kind === 'reversal' ? (ledger?.documents.get(terms.entry.entry) ?? null) : null,
     }));
 }
 

@@ -35,7 +35,7 @@ import {
   type Store,
 } from '../../core/schema/kinds.ts';
 import type { RecordsVerified } from '../../core/schema/pod-chunks.ts';
-import { KNOWN_HOSTS_KEY, RELEASES_KEY } from '../../core/schema/pod-records.ts';
+import { KNOWN_HOSTS_KEY } from '../../core/schema/pod-records.ts';
 import { ContentFiles, refsOf } from './content-files.ts';
 import type { Contents } from './contents.ts';
 import type { Device, Respond } from './device.ts';
@@ -58,13 +58,7 @@ import { QUICK_PAGES, UsageRepair } from './usage-repair.ts';
  */
 const STOP_OLD_RELEASES =
   'This folder needs Watershed 0.2.0 or later. Do not edit or delete this file: 0.1.0 would erase the records.';
-const NODE_RECORD_KEYS: readonly string[] = [
-  NODE_KEY,
-  MEMBERSHIP_KEY,
-  AFFILIATION_KEY,
-  KNOWN_HOSTS_KEY,
-  RELEASES_KEY,
-];
+const NODE_RECORD_KEYS: readonly string[] = [NODE_KEY, MEMBERSHIP_KEY, AFFILIATION_KEY, KNOWN_HOSTS_KEY];
 /** The rest of an envelope is left for its header and the keys of corrupt records. */
 const MAX_PAGE_BYTES = MAX_ENVELOPE_BYTES / 2;
 

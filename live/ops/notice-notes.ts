@@ -19,11 +19,11 @@ export function listEndedNotices(node: Node, now: Now): Note[] {
     .flatMap((notice): Note | [] => {
       const count = countRemaining(pods, notice);
       if (count === 0) return [];
-      const { account, pod, signed } = notice;
-      const id = pure.idOf(account);
+      const { subscriber, pod, wallUs } = notice;
+      const id = pure.idOf(subscriber);
       return {
         code: 'notice-ended',
-        message: `The notice of ${dayOf(signed.wallUs / 1_000)} to the account ${id.slice(0, 8)} has run out on this host, with ${podsText(count)} left to erase.`,
+        message: `The notice of ${dayOf(wallUs / 1_000)} to the account ${id.slice(0, 8)} has run out on this host, with ${podsText(count)} left to erase.`,
         remedy: `Withdraw it with \`watershed ledger reverse\`, or order the erasure: watershed ledger erase ${id}${pod === null ? '' : ` ${pod}`}`,
       };
     });
@@ -51,11 +51,11 @@ function listNotices(node: Node, now: Now): Measure<'notice'>[] {
   return accounts.flatMap((account) => noticesOf(node.pure, records, account, now.wallUs));
 }
 
-function countRemaining({ entries }: PodHost, { account, pod }: Measure<'notice'>): number {
+function countRemaining({ entries }: PodHost, { subscriber, pod }: Measure<'notice'>): number {
   let count = 0;
   for (const { law: metadata } of entries.values()) {
     const terms = metadata.policy?.terms;
-    if (terms?.owner === account && metadata.deletion === null && (pod === null || pod === terms.number))
+    if (terms?.owner === subscriber && metadata.deletion === null && (pod === null || pod === terms.number))
       count++;
   }
   return count;

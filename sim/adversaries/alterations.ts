@@ -1,5 +1,5 @@
 import type { Peer } from '../../core/kernel/peers.ts';
-import type { Shape } from '../../core/kernel/shape.ts';
+import { type Shape, caseOf } from '../../core/kernel/shape.ts';
 
 export interface RandomChoices {
   /** Returns a whole number from 0 to `most`. */
@@ -36,6 +36,8 @@ function listAlterations(
   switch (shape.tag) {
     case 'shared':
       return listAlterations(shape.shape, value, isSigned, choices);
+    case 'variant':
+      return listAlterations(caseOf(shape, value), value, isSigned, choices);
     case 'optional':
       if (value === null || value === undefined) return [];
       return [...listAlterations(shape.item, value, isSigned, choices), ...(isSigned ? [() => null] : [])];
@@ -96,6 +98,10 @@ export function inventValue(shape: Shape, words: readonly string[], choices: Ran
       return choices.draw(1) === 0 ? null : invent(shape.item);
     case 'record':
       return Object.fromEntries(shape.names.map((name, i) => [name, invent(shape.shapes[i])]));
+    case 'variant': {
+      const kind = pick(choices, shape.names);
+      return { kind, ...(invent(caseOf(shape, { kind })) as object) };
+    }
     case 'list':
       return Array.from({ length: choices.draw(Math.min(2, shape.maxItems)) }, () => invent(shape.item));
     case 'integer':

@@ -2,37 +2,34 @@ import {
   PURPOSES,
   type LedgerDocument,
   type Tariff,
-  ENTRY_KINDS,
+  type EntryKind,
 } from '../../core/economy/ledger/documents.ts';
-import { nameOf } from '../../core/economy/ledger/names.ts';
+import { nameOfDocument } from '../../core/economy/ledger/names.ts';
 import { DISK, type Peer } from '../../core/kernel/peers.ts';
 import { HOUR_US } from '../../core/kernel/time.ts';
 import { pick, type RandomChoices } from './alterations.ts';
 import type { AdversaryContext } from './behaviour.ts';
 
-type Sort = 'tariff' | 'subscription' | 'payment' | 'spending' | 'reversal';
-
-/** Derives a ledger entry from the genuine tariff document `received`. It is correctly signed but breaks a rule of R2. */
+/** Derives a ledger entry from a genuine tariff. It is correctly signed but breaks a rule of R2. */
 export function makeInvalidEntry(
-  received: LedgerDocument,
+  tariff: Tariff,
   scene: AdversaryContext,
   choices: RandomChoices,
 ): LedgerDocument {
-  const tariff = received.tariff!;
   const { wallUs, self } = scene;
   const { genesis } = tariff;
-  const empty = { ...received, tariff: null };
   const sign = (
-    sort: Sort,
+    kind: EntryKind,
     terms: object,
     signers: readonly Peer[] = scene.genesis.operators,
   ): LedgerDocument => {
-    const name = nameOf(scene.pure, sort, terms as never);
+    const draft = { ...terms, kind } as LedgerDocument;
+    const name = nameOfDocument(scene.pure, draft);
     const signatures = signers.map((operator) => ({
       operator,
       signature: scene.signWithStolenKey(operator, name),
     }));
-    return { ...empty, [sort]: { ...terms, signatures } };
+    return { ...draft, signatures };
   };
   const later = (changes: Partial<Tariff>): LedgerDocument =>
     sign('tariff', { ...tariff, fromWallUs: wallUs + 1_000 * HOUR_US, noticeUs: 999 * HOUR_US, ...changes });
@@ -60,10 +57,10 @@ export function makeInvalidEntry(
   const reversal = { genesis, entry: 'unknown', subscriber: null, wallUs, reason: 'invalid' };
   const tooFew = scene.genesis.operators.slice(0, scene.genesis.threshold - 1);
   return pick(choices, [
-    () => sign('reversal', { ...reversal, sort: ENTRY_KINDS.indexOf('tariff') }),
-    () => sign('reversal', { ...reversal, sort: ENTRY_KINDS.indexOf('spending') }, tooFew),
-    () => empty,
-    () => ({ ...sign('spending', spending), tariff }),
+    () => sign('reversal', { ...reversal, entryKind: 'tariff' }),
+    () => sign('reversal', { ...reversal, entryKind: 'spending' }, tooFew),
+    () => sign('reversal', { ...reversal, entryKind: 'refund', subscriber: self }, tooFew),
+    () => sign('refund', { ...reversal, subscriber: self, serial: 0, micros: 1, to: null }, tooFew),
     () => later({ genesis: 'unknown' }),
     () => later({ blocks: [block(10, 2), block(20, 1)] }),
     () => later({ blocks: [block(20, 1), block(10, 1), block(30, 1)] }),

@@ -1,4 +1,4 @@
-import type { LedgerDocument } from '../../core/economy/ledger/documents.ts';
+import { entriesOf, type Tariff } from '../../core/economy/ledger/documents.ts';
 import { LEDGER_GOSSIP } from '../../core/economy/ledger/gossip.ts';
 import { LEDGER_SUBMIT, LEDGER_SUBMITTED } from '../../core/economy/ledger.ts';
 import { GOVERNANCE_SUBMIT, GOVERNANCE_SUBMITTED } from '../../core/governance/governance.ts';
@@ -19,7 +19,7 @@ import { randomChoicesOf, type MaliciousBehaviour, type AdversaryContext } from 
 export class KeyThief implements MaliciousBehaviour {
   readonly tickUs = 200 * MS_US;
   private readonly chains: OverheardChain[] = [];
-  private tariff: LedgerDocument | null = null;
+  private tariff: Tariff | null = null;
   private ticks = 0;
 
   onOutgoing(envelope: Envelope, scene: AdversaryContext): boolean {
@@ -52,8 +52,7 @@ export class KeyThief implements MaliciousBehaviour {
   }
 
   private overhear({ kind, body }: Envelope, { pure }: AdversaryContext): void {
-    if (kind === LEDGER_GOSSIP)
-      this.tariff = body.documents.findLast(({ tariff }) => tariff !== null) ?? this.tariff;
+    if (kind === LEDGER_GOSSIP) this.tariff = entriesOf(body.documents, 'tariff').at(-1) ?? this.tariff;
     if (kind !== GOVERNANCE_GOSSIP) return;
     for (const { charter, proposal } of body.documents) {
       // A forger may have emptied one of a charter's lists.

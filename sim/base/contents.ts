@@ -1,6 +1,6 @@
 import { KINDS } from '../../core/node/protocol.ts';
 import type { BodyOf } from '../../core/kernel/payload.ts';
-import type { Ref, Shape } from '../../core/kernel/shape.ts';
+import { type Ref, type Shape, mayHoldRefs, visitRefs } from '../../core/kernel/shape.ts';
 import { PIECE } from '../../core/schema/kinds.ts';
 
 /** Appends the blob references in a value to `found`. */
@@ -18,6 +18,8 @@ export function refReaderOf(shape: Shape): RefReader | null {
         if (value !== null && value !== undefined) read(value, found);
       };
     }
+    case 'variant':
+      return mayHoldRefs(shape) ? (value, found) => visitRefs(shape, value, (one) => found.push(one)) : null;
     case 'shared':
       return refReaderOf(shape.shape);
     case 'list': {

@@ -1,5 +1,5 @@
 import { measureText, measureVarint } from '../../core/kernel/bytes.ts';
-import { sizeOfValue } from '../../core/kernel/document-codec.ts';
+import { sizeOfValue, sizeOfVersion } from '../../core/kernel/document-codec.ts';
 import type { Shape } from '../../core/kernel/shape.ts';
 
 export type Measure = (value: unknown) => number;
@@ -51,7 +51,7 @@ function termOf(shape: Shape, value: string, call: Call): string {
     case 'list':
       return call(measureOf(shape), value);
     case 'record':
-      return termOfRecord(shape, value, call);
+      return `${sizeOfVersion(shape)} + ${termOfRecord(shape, value, call)}`;
     case 'shared':
       return call(memoizedMeasure(shape.shape), value);
     default:

@@ -5,7 +5,7 @@ import { decodeEnvelope, Encoder } from '../../core/node/codec.ts';
 import { plainConfig, type NodeConfig } from '../../core/schema/config.ts';
 import { Envelope } from '../../core/kernel/envelope.ts';
 import { nameOfKind } from '../../core/node/protocol.ts';
-import { list, optional, record, type Shape } from '../../core/kernel/shape.ts';
+import { list, optional, record, type Shape, caseOf } from '../../core/kernel/shape.ts';
 import { auditShape, MAX_AUDITS, MAX_SUBJECTS, vouchShape } from '../../core/schema/standing-documents.ts';
 import type { Certificate } from '../../core/schema/admission-documents.ts';
 import type { Identities } from './identities.ts';
@@ -113,6 +113,8 @@ function renumberValue(shape: Shape, value: unknown, own: (peer: Peer) => Peer):
       return value === null || value === undefined ? null : renumberValue(shape.item, value, own);
     case 'list':
       return (value as unknown[]).map((item) => renumberValue(shape.item, item, own));
+    case 'variant':
+      return { ...(value as object), ...(renumberValue(caseOf(shape, value), value, own) as object) };
     case 'record': {
       const fields = value as Record<string, unknown>;
       return Object.fromEntries(

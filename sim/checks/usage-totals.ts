@@ -90,7 +90,7 @@ function findCacheError(machine: Machine, cache: RecordCache): string | null {
   if (applied.length !== entries.length)
     return `applies ${applied.length} ledger entries, but ${entries.length} are in force`;
   const sumOf = (kind: 'payment' | 'spending'): number =>
-    entries.reduce((sum, one) => sum + (one[kind]?.micros ?? 0), 0);
+    entries.reduce((sum, one) => sum + (one.kind === kind ? one.micros : 0), 0);
   return cache.paidMicros === sumOf('payment') && cache.spentMicros === sumOf('spending')
     ? null
     : 'has totals that differ from its ledger entries';

@@ -108,8 +108,8 @@ export class ProposalHistories {
     for (const { history } of this.known.values())
       for (const { what, name } of history.changes) {
         if (what !== 'tariff' || this.prices.has(name)) continue;
-        const [tariff] = nodes.flatMap(({ features }) => features.ledger?.documents.get(name)?.tariff ?? []);
-        if (tariff === undefined) continue;
+        const [tariff] = nodes.flatMap(({ features }) => features.ledger?.documents.get(name) ?? []);
+        if (tariff?.kind !== 'tariff') continue;
         const { currency, fixedMicros, lifelineRequests, blocks, storageMicros } = tariff;
         this.prices.set(name, { currency, fixedMicros, lifelineRequests, blocks, storageMicros });
       }

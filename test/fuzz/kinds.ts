@@ -1,15 +1,19 @@
 /** Lists the kinds of ledger entry, order and signed document, and observes which of them a run produces. */
 import { boardShape, reportShape } from '../../core/board/shapes.ts';
-import { ENTRY_KINDS, PURPOSES, type LedgerDocument } from '../../core/economy/ledger/documents.ts';
-import { NEEDS_THRESHOLD, readMeasure } from '../../core/economy/ledger/measures.ts';
-import { isMemo, MEMO_TOPICS } from '../../core/economy/ledger/memos.ts';
+import {
+  PURPOSES,
+  type LedgerDocument,
+  entryShape,
+  type EntryKind,
+} from '../../core/economy/ledger/documents.ts';
 import type { Envelope } from '../../core/kernel/envelope.ts';
-import type { Shape } from '../../core/kernel/shape.ts';
+import { type Shape, caseOf } from '../../core/kernel/shape.ts';
 import { KINDS } from '../../core/node/protocol.ts';
 import { STORE } from '../../core/schema/kinds.ts';
 import { ORDER_KINDS } from '../../sim/scenario/orders/order-schema.ts';
 import { ACCOUNT_ACTIONS, type ResolvedOrder } from '../../sim/scenario/orders/resolved-orders.ts';
 import type { Watcher, World } from '../../sim/world/world.ts';
+import { isReversible } from '../../core/economy/ledger/records.ts';
 
 export const ORDERS = [
   ...ORDER_KINDS.map((kind) => `order ${kind}`),
@@ -23,25 +27,26 @@ export function kindsOfOrder(order: ResolvedOrder): string[] {
   ];
 }
 
+const ENTRY_KINDS = (entryShape as Shape & { names: EntryKind[] }).names;
+
 export const ENTRIES = [
-  ...ENTRY_KINDS.flatMap((kind) => [`entry ${kind}`, `entry reversal of a ${kind}`]),
+  ...ENTRY_KINDS.map((kind) => `entry ${kind}`),
+  ...ENTRY_KINDS.filter((kind) => isReversible({ kind } as LedgerDocument)).map(
+    (kind) => `entry reversal of a ${kind}`,
+  ),
   ...PURPOSES.map((purpose) => `entry spending on ${purpose}`),
-  ...Object.keys(NEEDS_THRESHOLD).map((kind) => `entry measure ${kind}`),
-  ...MEMO_TOPICS.map((topic) => `entry memo ${topic}`),
 ];
 
 function kindsOfEntry(document: LedgerDocument): string[] {
-  const { spending, reversal } = document;
-  if (spending) return ['entry spending', `entry spending on ${PURPOSES[spending.purpose]}`];
-  if (!reversal) return ENTRY_KINDS.filter((kind) => document[kind]).map((kind) => `entry ${kind}`);
-  const measure = readMeasure(reversal);
-  if (measure !== null) return [`entry measure ${measure.kind}`];
-  if (isMemo(reversal)) return [`entry memo ${reversal.entry.split(' ')[0]}`];
-  return [`entry reversal of a ${ENTRY_KINDS[reversal.sort]}`];
+  const kinds = [`entry ${document.kind}`];
+  if (document.kind === 'spending') kinds.push(`entry spending on ${PURPOSES[document.purpose]}`);
+  if (document.kind === 'reversal') kinds.push(`entry reversal of a ${document.entryKind}`);
+  return kinds;
 }
 
 function partsOf(shape: Shape): (readonly [field: string, shape: Shape])[] {
-  if (shape.tag === 'record') return shape.names.map((name, i) => [`.${name}`, shape.shapes[i]!]);
+  if (shape.tag === 'record' || shape.tag === 'variant')
+    return shape.names.map((name, i) => [`.${name}`, shape.shapes[i]!]);
   if (shape.tag === 'optional' || shape.tag === 'list') return [['', shape.item]];
   return shape.tag === 'shared' ? [['', shape.shape]] : [];
 }
@@ -87,6 +92,7 @@ export class KindObserver implements Watcher {
   private observe(shape: Shape, value: unknown): void {
     if (value === null || value === undefined || !carriers.has(shape)) return;
     if (names.has(shape)) this.seen.add(names.get(shape)!);
+    if (shape.tag === 'variant') return this.observe(caseOf(shape, value), value);
     for (const [field, part] of partsOf(shape)) {
       if (shape.tag === 'list') for (const item of value as unknown[]) this.observe(part, item);
       else this.observe(part, field === '' ? value : (value as Record<string, unknown>)[field.slice(1)]);

@@ -32,7 +32,7 @@ describe('locked and closed accounts', () => {
 
   it('R2-14: a locked operator can still make entries', () => {
     const { rig } = setUp();
-    rig.enter(rig.draft({ kind: 'lock' }, [OPERATORS[1]], { subscriber: rig.peer(OPERATORS[0]) }));
+    rig.enter(rig.draft({ kind: 'lock' }, [OPERATORS[1]], rig.wallUs, rig.peer(OPERATORS[0])));
     expect(rig.submit(rig.draft({ kind: 'lock' }, [OPERATORS[0]]))).to.equal('ok');
   });
 
@@ -72,7 +72,6 @@ describe('locked and closed accounts', () => {
     const { rig, ann } = setUp();
     const refund = { kind: 'refund', serial: 0, micros: 5, to: null } as const;
     expect(rig.submit(rig.draft(refund, [OPERATORS[0]]))).to.equal('too-few-signers');
-    rig.submit(rig.draft(refund, [OPERATORS[0]], { sort: 1 }));
     expect([1, 2].map(() => rig.submit(rig.draft(refund)))).to.deep.equal(['ok', 'refund-outdated']);
     expect(balanceAfter([], recordsOf(rig.node('front')), ann.peer, rig.wallUs)).to.equal(-5);
   });

@@ -1,7 +1,7 @@
 import { expect } from 'chai';
 import fc from 'fast-check';
 import { ERASURE_VOTE, POD_ERASE } from '../../core/economy/erasure/erasure.ts';
-import { reversalShape } from '../../core/economy/ledger/documents.ts';
+import { ledgerDocumentShape } from '../../core/economy/ledger/documents.ts';
 import { LEDGER_GOSSIP } from '../../core/economy/ledger/gossip.ts';
 import { writeDocument } from '../../core/kernel/document-codec.ts';
 import { NO_CONSENT_LOG } from '../../core/pods/metadata/metadata.ts';
@@ -38,10 +38,10 @@ describe('erasure by operators', () => {
   it('R6.2-5: one operator below the threshold erases nothing, even with a pod host', () => {
     const { rig, terms } = setUp();
     rig.pass(30);
-    for (const sort of [1, 3]) {
-      const order = rig.enter(rig.draft(terms, [OPERATORS[0]], { sort }));
+    for (const signers of [[OPERATORS[0]], [OPERATORS[0], 'host-1']]) {
+      const order = rig.enter(rig.draft(terms, signers));
       expect(rig.erase(order)).to.equal('order-unknown');
-      const signature = ORDERED + writeDocument(rig.cast, reversalShape, order.reversal!);
+      const signature = ORDERED + writeDocument(rig.cast, ledgerDocumentShape, order);
       const deletion = { owner: rig.ann.peer, number: 1, signature };
       expect(outcomeOf(rig.ann.say(POD_DELETE, { deletion, circle: [] }))).to.equal('deletion-unsigned');
       rig.tell(

@@ -58,6 +58,12 @@ export function valuesOf(shape: Shape, pool: Pool): fc.Arbitrary<unknown> {
         Object.fromEntries(shape.names.map((name, i) => [name, valuesOf(shape.shapes[i], pool)])),
         PLAIN,
       );
+    case 'variant':
+      return fc.oneof(
+        ...shape.names.map((kind, i) =>
+          valuesOf(shape.shapes[i], pool).map((one) => ({ kind, ...(one as object) })),
+        ),
+      );
     case 'table':
       return fc
         .array(fc.tuple(valuesOf(shape.key, pool), valuesOf(shape.value, pool)), { maxLength: 4 })

@@ -83,9 +83,10 @@ function repay(pure: Pure, { name, from, to, micros, wallUs }: Refund): Transact
 
 /** Returns each reversed transaction and its counter-entry. They share a date, so no balance is affected. */
 export function reversedTransactions(pure: Pure, records: Records): Transaction[] {
-  const reversed = [...(records.reversed?.values() ?? [])].map(({ document: { payment, spending } }) =>
-    payment !== null ? receive(pure, payment) : spending && spend(pure, spending),
-  );
+  const reversed = [...(records.reversed?.values() ?? [])].map(({ document }) => {
+    if (document.kind === 'payment') return receive(pure, document);
+    return document.kind === 'spending' ? spend(pure, document) : null;
+  });
   const refunds = reversedRefundsOf(pure, records).map((refund) => repay(pure, refund));
   return [...reversed, ...refunds].flatMap((entry) => {
     if (entry === null) return [];

@@ -30,9 +30,9 @@ export function findObjection(node: Node, now: Now, target: Target): Reason | nu
   const order = findOrder(node, target);
   if (order === undefined) return because('order-unknown');
   // The ledger also replicates documents of former operators.
-  if (countSigners(pure, config.genesis, order.name, order.signed.signatures) < config.genesis.threshold)
+  if (countSigners(pure, config.genesis, order.name, order.signatures) < config.genesis.threshold)
     return because('too-few-signers');
-  const error = findOrderError(pure, records, owner, order, now.wallUs);
+  const error = findOrderError(pure, records, order, now.wallUs);
   if (error !== null) return error;
   const notice = measuresOf(records, owner, 'notice').find(({ name }) => name === order.notice)!;
   if (noticeLeftUs(node, now, notice) > 0) return because('notice-running');
@@ -41,7 +41,7 @@ export function findObjection(node: Node, now: Now, target: Target): Reason | nu
   const metadata = pods.entries.get(podIdOf(pure, owner, number))?.law;
   if (!metadata?.policy) return because('unknown-pod');
   const isNamed =
-    order.pod === null ? metadata.policy.terms.sinceWallUs <= order.signed.wallUs : order.pod === number;
+    order.pod === null ? metadata.policy.terms.sinceWallUs <= order.wallUs : order.pod === number;
   if (!isNamed) return because('pod-not-ordered');
   return hasLegalHold(metadata) && !order.overridesHold ? because('order-omits-hold') : null;
 }

@@ -31,11 +31,11 @@ function advance(node: Node, now: Now, { countedUs }: Erasure, timer: Timer): Ti
 }
 
 /** Returns how much of a notice period is left on this pod host. It never ends before the date that the owner is shown. */
-export function noticeLeftUs(node: Node, now: Now, { name, signed }: Measure<'notice'>): number {
+export function noticeLeftUs(node: Node, now: Now, { name, wallUs }: Measure<'notice'>): number {
   const state = node.features.erasure;
   const timer = state?.timers.get(name);
   const elapsedUs = timer === undefined ? 0 : advance(node, now, state!, timer).elapsedUs;
-  return Math.max(0, periodOf(node) - Math.min(elapsedUs, now.wallUs - signed.wallUs));
+  return Math.max(0, periodOf(node) - Math.min(elapsedUs, now.wallUs - wallUs));
 }
 
 /** Starts a timer for each stored notice, and stores the progress of those that are running. */
@@ -50,11 +50,11 @@ export function updateTimers(step: ErasureStep): void {
   const state = erasureOf(step);
   const storing = new Set(node.features.ledger!.storing.values());
   state.nextUs = NEVER_US;
-  for (const { name, signed } of notices) {
+  for (const { name, wallUs } of notices) {
     const known = state.timers.get(name);
     if (storing.has(name) || (known?.elapsedUs ?? 0) >= periodOf(node)) continue;
     // If this host's clock is behind the notice's date, correcting it must not count as time that has passed.
-    const started = { elapsedUs: 0, countedWallUs: Math.max(now.wallUs, signed.wallUs), epoch: node.epoch };
+    const started = { elapsedUs: 0, countedWallUs: Math.max(now.wallUs, wallUs), epoch: node.epoch };
     const timer = known === undefined ? started : advance(node, now, state, known);
     state.timers.set(name, timer);
     step.keep(name, timer);

@@ -13,9 +13,9 @@ export function billingSumOf(node: Node): number {
   const { sum } = aggregateMap(
     ledger.documents,
     () => ({ sum: 0 }),
-    (total, { subscription }, name) => {
+    (total, document, name) => {
       // If a voucher was redeemed twice, members permanently disagree about its account, so only the voucher counts.
-      const voucher = subscription?.redemption?.voucher;
+      const voucher = document.kind === 'subscription' && document.redemption?.voucher;
       total.sum = (total.sum + rankOfId(voucher ? nameOf(node.pure, 'voucher', voucher) : name)) % MODULUS;
     },
     billingSumOf,

@@ -11,9 +11,14 @@ import {
   type Of,
   type Shape,
   type WithOptional,
+  variant,
 } from '../../kernel/shape.ts';
 import { name } from '../../schema/manifest.ts';
 import { MAX_OPERATORS, operatorSignatureShape } from '../../schema/admission-documents.ts';
+import { versioned, type Versioned } from '../../kernel/versions.ts';
+import { ledgerVersion1 } from '../../../migrations/records/ledger.ts';
+import { MEASURE_TERMS } from './measures.ts';
+import { MEMO_TERMS } from './memos.ts';
 
 /**
  * Signed billing documents (R2). Amounts are integer micro-units of the cluster's currency. Documents are merged by set
@@ -28,7 +33,7 @@ const useTerms = {
   /** Hash of the subscriber, request id, content and deadline. A retry through any gateway has the same id (R2-7). */
   id: documentId,
   subscriber: peer,
-  /** When the gateway accepted the request, by its own clock (R2-8). Earlier releases stored the deadline here. */
+  /** When the gateway accepted the request, by its own clock (R2-8).  */
   wallUs: integer,
   contextTokens: integer,
   generatedTokens: integer,
@@ -148,9 +153,6 @@ export const spendingTermsShape = record(spendingTerms);
 export const spendingShape = record({ ...spendingTerms, signatures });
 export type Spending = Readonly<Of<typeof spendingShape>>;
 
-/** The kinds of ledger entry, which a reversal names by index. */
-export const ENTRY_KINDS = ['tariff', 'subscription', 'payment', 'spending'] as const;
-
 const reversalTerms = {
   genesis: documentId,
   /** The hash of the reversed entry. */
@@ -159,22 +161,58 @@ const reversalTerms = {
    * The entry's kind and subscriber, so that a node can check the signatures and decide who may read the reversal before it has the entry.
    * A reversal that states them wrongly has no effect.
    */
-  sort: upTo(ENTRY_KINDS.length - 1),
+  entryKind: text(16),
   subscriber: optional(peer),
   wallUs: integer,
   reason: text(128),
 };
-export const reversalTermsShape = record(reversalTerms);
-/** A counter-entry that cancels a ledger entry. Both stay in the ledger. It needs as many signatures as the entry. */
-export const reversalShape = record({ ...reversalTerms, signatures });
-export type Reversal = Readonly<Of<typeof reversalShape>>;
 
-/** A ledger document. Exactly one field is set. */
-export const ledgerDocumentShape = record({
-  tariff: optional(tariffShape),
-  subscription: optional(subscriptionShape),
-  payment: optional(paymentShape),
-  spending: optional(spendingShape),
-  reversal: addedField(reversalShape),
-} satisfies Record<string, Shape>);
-export type LedgerDocument = Readonly<Of<typeof ledgerDocumentShape>>;
+function signedShape<Terms extends Record<string, Shape>>(terms: Terms) {
+  return record({ ...terms, signatures });
+}
+
+/** The terms that operators sign, for the kinds of entry that have no shapes of their own. */
+export const ENTRY_TERMS = { reversal: reversalTerms, ...MEASURE_TERMS, ...MEMO_TERMS };
+
+const plainEntries = {
+  tariff: tariffShape,
+  subscription: subscriptionShape,
+  payment: paymentShape,
+  spending: spendingShape,
+};
+
+/** The kinds of ledger entry, in their current version. */
+export const entryShape = variant({
+  ...plainEntries,
+  /** A counter-entry that cancels a ledger entry. Both stay in the ledger. It needs as many signatures as the entry. */
+  reversal: signedShape(reversalTerms),
+  lock: signedShape(MEASURE_TERMS.lock),
+  block: signedShape(MEASURE_TERMS.block),
+  revocation: signedShape(MEASURE_TERMS.revocation),
+  refund: signedShape(MEASURE_TERMS.refund),
+  notice: signedShape(MEASURE_TERMS.notice),
+  order: signedShape(MEASURE_TERMS.order),
+  name: signedShape(MEMO_TERMS.name),
+  invitation: signedShape(MEMO_TERMS.invitation),
+  withdrawal: signedShape(MEMO_TERMS.withdrawal),
+  assignment: signedShape(MEMO_TERMS.assignment),
+  replacement: signedShape(MEMO_TERMS.replacement),
+});
+export type LedgerDocument = Readonly<Of<typeof entryShape>> & Versioned;
+export const ledgerDocumentShape: Shape<LedgerDocument> = versioned(entryShape, ledgerVersion1(plainEntries));
+
+export type EntryKind = LedgerDocument['kind'];
+export type LedgerEntry<Kind extends EntryKind> = Extract<LedgerDocument, { kind: Kind }>;
+export type Reversal = LedgerEntry<'reversal'>;
+
+/** An entry before it has a cluster and signatures. */
+export type EntryTerms<Kind extends EntryKind = EntryKind> = {
+  [K in Kind]: Omit<LedgerEntry<K>, 'genesis' | 'signatures' | 'storedVersion'>;
+}[Kind];
+
+export function entriesOf<Kind extends EntryKind>(
+  documents: Iterable<LedgerDocument>,
+  kind: Kind,
+): LedgerEntry<Kind>[] {
+  return [...documents].filter((one): one is LedgerEntry<Kind> => one.kind === kind);
+}

@@ -1,47 +1,25 @@
-/**
- * Memos are operators' remarks in the ledger that move no money.
- *
- * A memo is encoded as the reversal of a subscription, with no subscriber, and with `TOPIC SUBJECT` in place of the
- * entry's hash. Such a reversal cancels nothing, needs one signature and is shown only to operators. Nodes since release
- * 0.2.0 replicate it, so the ledgers' checksums agree during an upgrade.
- */
-import type { Node } from '../../feature/node.ts';
-import { ENTRY_KINDS, type Reversal, type Voucher } from './documents.ts';
-import { reversedNamesOf } from './state.ts';
-import type { Ids } from '../../kernel/peers.ts';
+/** Memos are operators' remarks in the ledger that move no money. They need one signature, and only operators read them. */
+import { integer, text } from '../../kernel/shape.ts';
+import type { LedgerDocument, LedgerEntry } from './documents.ts';
 
-/**
- * - `name`: the subject is an account's id, and the text is its name.
- * - `invitation`: the subject is a voucher's nonce, expiry and gateway, and the text is the invitee.
- * - `withdrawal`: the subject is a voucher's nonce.
- * - `assignment`: the subject is the hash of an imported payment whose account an operator chose.
- * - `replacement`: the subject is the id of a member's new account, and the text is the id of the old one.
- */
-export const MEMO_TOPICS = ['name', 'invitation', 'withdrawal', 'assignment', 'replacement'] as const;
-export type MemoTopic = (typeof MEMO_TOPICS)[number];
+/** The hash of a document, the id of an account or a node, or the nonce of a voucher. */
+const id = text(128);
+const common = { genesis: id, wallUs: integer };
 
-export function memoTerms(
-  topic: MemoTopic,
-  subject: string,
-  wallUs: number,
-  text = '',
-): Omit<Reversal, 'genesis' | 'signatures'> {
-  const sort = ENTRY_KINDS.indexOf('subscription');
-  return { entry: `${topic} ${subject}`, sort, subscriber: null, wallUs, reason: text };
-}
+export const MEMO_TERMS = {
+  /** Names an account. An empty name clears the earlier ones. */
+  name: { ...common, account: id, name: text(128) },
+  /** Lists a voucher without its signature, so that the memo cannot be turned into a link. */
+  invitation: { ...common, nonce: id, untilWallUs: integer, gateway: id, invitee: text(128) },
+  withdrawal: { ...common, nonce: id },
+  /** Marks an imported payment whose account an operator chose. */
+  assignment: { ...common, payment: id },
+  /** Links a member's new account to the old one. */
+  replacement: { ...common, account: id, replaced: id },
+};
+export type MemoKind = keyof typeof MEMO_TERMS;
+export type Memo<Kind extends MemoKind = MemoKind> = LedgerEntry<Kind>;
 
-export function invitationSubjectOf(
-  { nonce, untilWallUs, gateway }: Pick<Voucher, 'nonce' | 'untilWallUs' | 'gateway'>,
-  ids: Ids,
-): string {
-  return `${nonce} ${untilWallUs} ${ids.idOf(gateway)}`;
-}
-
-export function isMemo({ entry, subscriber }: Reversal): boolean {
-  return subscriber === null && entry.includes(' ');
-}
-
-export function hasMemo({ features }: Node, topic: MemoTopic, subject: string): boolean {
-  const ledger = features.ledger;
-  return ledger !== null && reversedNamesOf(ledger).has(`${topic} ${subject}`);
+export function isMemo(document: LedgerDocument): document is Memo {
+  return document.kind in MEMO_TERMS;
 }

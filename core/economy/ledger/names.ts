@@ -2,19 +2,21 @@ import type { StepDone } from '../../agents/node.ts';
 import { hashDocument } from '../../kernel/document-codec.ts';
 import { createDocumentNamer } from '../../kernel/document-names.ts';
 import type { Peer, Pure } from '../../kernel/peers.ts';
-import { integer, peer, record, text } from '../../kernel/shape.ts';
+import { integer, peer, record, text, type Shape } from '../../kernel/shape.ts';
 import { podId } from '../../schema/pod-terms.ts';
 import type { RequestSpec } from '../../schema/request-spec.ts';
 import {
   paymentTermsShape,
-  reversalTermsShape,
   spendingTermsShape,
   subscriptionTermsShape,
   tariffTermsShape,
   usageTermsShape,
   voucherTermsShape,
+  ENTRY_TERMS,
+  type LedgerDocument,
 } from './documents.ts';
 import { remittanceTermsShape, statementTermsShape } from './settlement-documents.ts';
+import { findEarlierName } from '../../../migrations/records/ledger.ts';
 
 /** Returns a document's name: the hash that is signed. */
 export const nameOf = createDocumentNamer({
@@ -22,12 +24,28 @@ export const nameOf = createDocumentNamer({
   subscription: subscriptionTermsShape,
   payment: paymentTermsShape,
   spending: spendingTermsShape,
-  reversal: reversalTermsShape,
   voucher: voucherTermsShape,
   use: usageTermsShape,
   statement: statementTermsShape,
   remittance: remittanceTermsShape,
 });
+
+/** The prefix separates these hashes from those of any other document, and of any earlier version. */
+const nameOfTerms = createDocumentNamer<Record<string, Shape>>(
+  Object.fromEntries(Object.entries(ENTRY_TERMS).map(([kind, terms]) => [`entry ${kind}`, record(terms)])),
+);
+
+export function nameOfDocument(pure: Pure, document: LedgerDocument): string {
+  switch (document.kind) {
+    case 'tariff':
+    case 'subscription':
+    case 'payment':
+    case 'spending':
+      return nameOf(pure, document.kind, document);
+    default:
+      return findEarlierName(pure, document) ?? nameOfTerms(pure, `entry ${document.kind}`, document);
+  }
+}
 
 const requestShape = record({
   sort: text(16),

@@ -2,10 +2,11 @@
 import type { Peer, Pure } from '../../kernel/peers.ts';
 import { HOUR_US } from '../../kernel/time.ts';
 import { because, type Reason } from '../../wording/reason.ts';
-import type { Action, Measure } from './measures.ts';
+import type { Measure } from './measures.ts';
 import { nameOf } from './names.ts';
 import { isAccountClosure, type Records } from './records.ts';
 import { measuresInForce, measuresOf, reversedSubscriptionsOf } from './standing.ts';
+import type { LedgerEntry } from './documents.ts';
 
 export const NOTICE_US = 30 * 24 * HOUR_US;
 
@@ -16,8 +17,7 @@ export const NOTICE_US = 30 * 24 * HOUR_US;
 export function hasGround(
   pure: Pure,
   records: Records,
-  account: Peer,
-  { ground, pod }: Extract<Action, { kind: 'notice' }>,
+  { subscriber: account, ground, pod }: LedgerEntry<'notice'>,
   wallUs: number,
 ): boolean {
   if (pod !== null)
@@ -33,26 +33,23 @@ export function hasGround(
 
 /** Returns an account's notices that are neither withdrawn nor void, oldest first. */
 export function noticesOf(pure: Pure, records: Records, account: Peer, wallUs: number): Measure<'notice'>[] {
-  return measuresInForce(records, account, 'notice').filter((one) =>
-    hasGround(pure, records, account, one, wallUs),
-  );
+  return measuresInForce(records, account, 'notice').filter((one) => hasGround(pure, records, one, wallUs));
 }
 
 /** Returns true if the account was locked at any time after a notice's date, so that its owner could not export. */
-export function wasLockedSince(records: Records, { account, signed }: Measure<'notice'>): boolean {
-  return measuresOf(records, account, 'lock').some(
-    ({ liftedWallUs }) => liftedWallUs === null || liftedWallUs > signed.wallUs,
+export function wasLockedSince(records: Records, { subscriber, wallUs }: Measure<'notice'>): boolean {
+  return measuresOf(records, subscriber, 'lock').some(
+    ({ liftedWallUs }) => liftedWallUs === null || liftedWallUs > wallUs,
   );
 }
 
 export function findOrderError(
   pure: Pure,
   records: Records,
-  account: Peer,
-  order: Extract<Action, { kind: 'order' }>,
+  order: LedgerEntry<'order'>,
   wallUs: number,
 ): Reason | null {
-  const notice = noticesOf(pure, records, account, wallUs).find(({ name }) => name === order.notice);
+  const notice = noticesOf(pure, records, order.subscriber, wallUs).find(({ name }) => name === order.notice);
   if (notice === undefined) return because('notice-void');
   if (notice.pod !== null && notice.pod !== order.pod) return because('pod-not-ordered');
   return wasLockedSince(records, notice) && !order.overridesLock ? because('order-omits-lock') : null;

@@ -1,14 +1,14 @@
 import { aggregateMap } from '../../kernel/growing-map.ts';
 import { append } from '../../kernel/lists.ts';
 import type { Peer } from '../../kernel/peers.ts';
-import { ENTRY_KINDS, type LedgerDocument } from './documents.ts';
+import type { LedgerDocument } from './documents.ts';
 import { subscriberOf } from './records.ts';
 
 /** Document names by the subscriber who may read them. The key null stands for everybody. */
 type NamesByReader = Map<Peer | null, string[]>;
 
 function addName(index: NamesByReader, document: LedgerDocument, name: string): void {
-  const isPublic = document.tariff !== null || document.reversal?.sort === ENTRY_KINDS.indexOf('tariff');
+  const isPublic = (document.kind === 'reversal' ? document.entryKind : document.kind) === 'tariff';
   const subscriber = subscriberOf(document);
   if (isPublic) append(index, null, name);
   else if (subscriber !== null) append(index, subscriber, name);

@@ -36,17 +36,17 @@ export function buildCache(
   return { decided, records, backlog: null, paidMicros, spentMicros };
 }
 
-/** Adds an entry, which must be neither a reversal nor reversed. */
+/** Adds an entry, which must be neither a reversal, a measure nor reversed. */
 export function withEntry(pure: Pure, cache: RecordCache, document: LedgerDocument): RecordCache {
   const { decided, records, backlog, paidMicros, spentMicros } = cache;
-  if (document.tariff !== null)
+  if (document.kind === 'tariff')
     return { ...cache, records: withDocuments(pure, records, [document], decided) };
   return {
     decided,
     records,
     backlog: { document, older: backlog },
-    paidMicros: paidMicros + (document.payment?.micros ?? 0),
-    spentMicros: spentMicros + (document.spending?.micros ?? 0),
+    paidMicros: paidMicros + (document.kind === 'payment' ? document.micros : 0),
+    spentMicros: spentMicros + (document.kind === 'spending' ? document.micros : 0),
   };
 }
 

@@ -2,7 +2,6 @@ import { append } from '../../kernel/lists.ts';
 import type { Peer, Pure } from '../../kernel/peers.ts';
 import type { DecidedTariffs } from '../../schema/config.ts';
 import {
-  ENTRY_KINDS,
   type LedgerDocument,
   type Payment,
   type Reversal,
@@ -10,10 +9,14 @@ import {
   type Subscription,
   type Tariff,
   type UsageRecord,
+  entriesOf,
+  type EntryKind,
+  type EntryTerms,
 } from './documents.ts';
-import { nameOf } from './names.ts';
+import { nameOf, nameOfDocument } from './names.ts';
 import type { TariffInForce } from './tariffs.ts';
-import { isReversible, readMeasure, type Measure } from './measures.ts';
+import { type Measure, isMeasure } from './measures.ts';
+import { reversibleAs } from '../../../migrations/records/ledger.ts';
 
 /** A cluster's billing documents, deduplicated and sorted independently of arrival order. */
 export interface Records {
@@ -47,27 +50,42 @@ interface Reversed {
   readonly reversal: Reversal;
 }
 
-export function hasOneField({ tariff, subscription, payment, spending, reversal }: LedgerDocument): boolean {
-  return [tariff, subscription, payment, spending, reversal].filter((one) => one !== null).length === 1;
+export function subscriberOf(document: LedgerDocument): Peer | null {
+  return 'subscriber' in document ? document.subscriber : null;
 }
 
-export function subscriberOf({ subscription, payment, spending, reversal }: LedgerDocument): Peer | null {
-  return (subscription ?? payment ?? spending ?? reversal)?.subscriber ?? null;
+/** A revocation is permanent, an order is stopped only by voiding its notice, and a later memo replaces an earlier one. */
+const REVERSIBLE: readonly EntryKind[] = [
+  'tariff',
+  'subscription',
+  'payment',
+  'spending',
+  'lock',
+  'block',
+  'refund',
+  'notice',
+];
+
+export function isReversible({ kind }: LedgerDocument): boolean {
+  return REVERSIBLE.includes(kind);
 }
 
-/** The index in ENTRY_KINDS, or -1 for a document that cannot be reversed. */
-export function entryKindOf(document: LedgerDocument): number {
-  const action = readMeasure(document.reversal);
-  if (action !== null && isReversible(action)) return document.reversal!.sort;
-  return ENTRY_KINDS.findIndex((sort) => document[sort] !== null);
-}
-
-export function nameOfDocument(pure: Pure, document: LedgerDocument): string {
-  const { tariff, subscription, payment, spending, reversal } = document;
-  if (tariff !== null) return nameOf(pure, 'tariff', tariff);
-  if (subscription !== null) return nameOf(pure, 'subscription', subscription);
-  if (payment !== null) return nameOf(pure, 'payment', payment);
-  return spending !== null ? nameOf(pure, 'spending', spending) : nameOf(pure, 'reversal', reversal!);
+/** Returns the terms of an entry's reversal. */
+export function reversalOf(
+  pure: Pure,
+  entry: LedgerDocument,
+  wallUs: number,
+  reason: string,
+): EntryTerms<'reversal'> {
+  const subscriber = subscriberOf(entry);
+  return {
+    kind: 'reversal',
+    entry: nameOfDocument(pure, entry),
+    entryKind: entry.kind,
+    subscriber,
+    wallUs,
+    reason,
+  };
 }
 
 /** Deduplicates and sorts documents. They must already have passed `findDocumentError`. */
@@ -82,15 +100,16 @@ export function collectRecords(
   const reversed = findReversed(pure, byName, decided);
   const measures = findMeasures(byName, reversed);
   const byAccount = new Map<Peer, Measure[]>();
-  for (const measure of measures) append(byAccount, measure.account, measure);
+  for (const measure of measures) append(byAccount, measure.subscriber, measure);
   for (const name of reversed.keys()) byName.delete(name);
   const all = [...byName.values()];
-  const subscriptions = all.flatMap(({ subscription }) => subscription ?? []);
   return {
-    tariffs: all.flatMap(({ tariff }) => start(pure, tariff, decided)).sort(compareStarts),
-    subscriptions: bySubscriber(subscriptions.sort(ofSubscriptions(pure))),
-    payments: all.flatMap(({ payment }) => payment ?? []).sort(ofPayments(pure)),
-    spendings: all.flatMap(({ spending }) => spending ?? []).sort(ofSpendings(pure)),
+    tariffs: entriesOf(all, 'tariff')
+      .flatMap((tariff) => start(pure, tariff, decided))
+      .sort(compareStarts),
+    subscriptions: bySubscriber(entriesOf(all, 'subscription').sort(ofSubscriptions(pure))),
+    payments: entriesOf(all, 'payment').sort(ofPayments(pure)),
+    spendings: entriesOf(all, 'spending').sort(ofSpendings(pure)),
     uses: bySubscriber(mergeUses(pure, uses)),
     reversed,
     measures: byAccount,
@@ -105,20 +124,21 @@ function findMeasures(
   reversed: ReadonlyMap<string, Reversed>,
 ): Measure[] {
   const measures: Measure[] = [];
-  for (const [name, { reversal: signed }] of byName) {
-    const action = readMeasure(signed);
-    if (signed === null || action === null) continue;
-    const liftedWallUs = reversed.get(name)?.reversal.wallUs ?? null;
-    measures.push({ ...action, name, account: signed.subscriber!, signed, liftedWallUs });
-  }
-  return measures.sort(
-    (left, right) => left.signed.wallUs - right.signed.wallUs || (left.name < right.name ? -1 : 1),
-  );
+  for (const [name, document] of byName)
+    if (isMeasure(document))
+      measures.push({ ...document, name, liftedWallUs: reversed.get(name)?.reversal.wallUs ?? null });
+  return measures.sort((left, right) => left.wallUs - right.wallUs || (left.name < right.name ? -1 : 1));
 }
 
-function refundOf(pure: Pure, { name, account, to, micros, signed }: Measure<'refund'>): Refund {
-  const { wallUs, reason } = signed;
-  return { name, from: account, to: to === null ? null : pure.peerOf(to), micros, wallUs, reference: reason };
+function refundOf(pure: Pure, { name, subscriber, to, micros, wallUs, reason }: Measure<'refund'>): Refund {
+  return {
+    name,
+    from: subscriber,
+    to: to === null ? null : pure.peerOf(to),
+    micros,
+    wallUs,
+    reference: reason,
+  };
 }
 
 export function reversedRefundsOf(pure: Pure, { measures }: Records): Refund[] {
@@ -132,30 +152,31 @@ function findReversed(
   byName: ReadonlyMap<string, LedgerDocument>,
   decided: DecidedTariffs | null,
 ): Map<string, Reversed> {
-  const reversals = [...byName.values()].flatMap(({ reversal }) => reversal ?? []);
+  const reversals = entriesOf(byName.values(), 'reversal');
   const reversed = new Map<string, Reversed>();
-  for (const reversal of reversals.sort(inOrder((one) => nameOf(pure, 'reversal', one)))) {
+  for (const reversal of reversals.sort(inOrder((one) => nameOfDocument(pure, one)))) {
     const document = byName.get(reversal.entry);
     if (document === undefined || reversed.has(reversal.entry)) continue;
-    if (entryKindOf(document) !== reversal.sort || subscriberOf(document) !== reversal.subscriber) continue;
+    if (!isReversible(document) || reversal.entryKind !== reversibleAs(reversal, document)) continue;
+    if (reversal.subscriber !== subscriberOf(document)) continue;
     // A signed reversal cannot cancel a tariff that was subject to a vote.
-    if (document.tariff !== null && decided !== null && needsVote(document.tariff, decided)) continue;
+    if (document.kind === 'tariff' && decided !== null && needsVote(document, decided)) continue;
     reversed.set(reversal.entry, { document, reversal });
   }
   return reversed;
 }
 
-/** Adds entries, which must be neither reversals nor reversed. Faster than `collectRecords` for a large ledger. */
+/** Adds entries, which must be neither reversals, measures nor reversed. Faster than `collectRecords` for a large ledger. */
 export function withDocuments(
   pure: Pure,
   records: Records,
   documents: readonly LedgerDocument[],
   decided: DecidedTariffs | null,
 ): Records {
-  const tariffs = documents.flatMap(({ tariff }) => start(pure, tariff, decided));
-  const payments = documents.flatMap(({ payment }) => payment ?? []);
-  const spendings = documents.flatMap(({ spending }) => spending ?? []);
-  const subscriptions = documents.flatMap(({ subscription }) => subscription ?? []);
+  const tariffs = entriesOf(documents, 'tariff').flatMap((tariff) => start(pure, tariff, decided));
+  const payments = entriesOf(documents, 'payment');
+  const spendings = entriesOf(documents, 'spending');
+  const subscriptions = entriesOf(documents, 'subscription');
   return {
     ...records,
     tariffs: insert(records.tariffs, tariffs, compareStarts),
@@ -215,8 +236,7 @@ export function needsVote({ fromWallUs, noticeUs }: Tariff, { sinceWallUs }: Dec
 }
 
 /** Returns the tariff with its start time. If it needs a vote, its notice period runs from the decision. */
-function start(pure: Pure, tariff: Tariff | null, decided: DecidedTariffs | null): TariffInForce[] {
-  if (tariff === null) return [];
+function start(pure: Pure, tariff: Tariff, decided: DecidedTariffs | null): TariffInForce[] {
   const name = nameOf(pure, 'tariff', tariff);
   const { fromWallUs, noticeUs } = tariff;
   if (decided === null || !needsVote(tariff, decided)) return [{ name, tariff, fromWallUs }];

@@ -18,7 +18,7 @@ import { findEnding, measuresInForce } from './standing.ts';
 /** Returns the refusal for a locked account, with the operator's reason, or null. */
 export function findLockError(node: Node, account: Peer): Reason | null {
   const lock = measuresInForce(recordsOf(node), account, 'lock').at(-1);
-  return lock === undefined ? null : because('account-locked', lock.signed.reason);
+  return lock === undefined ? null : because('account-locked', lock.reason);
 }
 
 /** An operator in office needs no account, so closing its account restricts nothing. */

@@ -2,11 +2,11 @@
 import type { Peer } from '../../kernel/peers.ts';
 import { NEVER_US } from '../../kernel/time.ts';
 import type { Subscription } from './documents.ts';
-import type { Action, Measure } from './measures.ts';
+import type { Measure, MeasureKind } from './measures.ts';
 import { isAccountClosure, type Records } from './records.ts';
 
 /** Returns an account's measures of one kind by date, including those that were lifted. */
-export function measuresOf<Kind extends Action['kind']>(
+export function measuresOf<Kind extends MeasureKind>(
   { measures }: Records,
   account: Peer,
   kind: Kind,
@@ -14,12 +14,12 @@ export function measuresOf<Kind extends Action['kind']>(
   return (measures?.get(account) ?? []).filter((one) => one.kind === kind) as Measure<Kind>[];
 }
 
-export function measuresInForce<Kind extends Action['kind']>(
+export function measuresInForce<Kind extends MeasureKind>(
   records: Records,
   account: Peer,
   kind: Kind,
 ): Measure<Kind>[] {
-  return measuresOf(records, account, kind).filter(({ liftedWallUs }) => liftedWallUs === null);
+  return measuresOf(records, account, kind).filter((one: Measure) => one.liftedWallUs === null);
 }
 
 /** Returns the subscription with which an account has ended, or null if it is open or has never started. */
@@ -32,7 +32,8 @@ export function findEnding({ subscriptions }: Records, account: Peer, wallUs: nu
 export function reversedSubscriptionsOf({ reversed }: Records, account: Peer): [Subscription, number][] {
   const found: [Subscription, number][] = [];
   for (const { document, reversal } of reversed?.values() ?? [])
-    if (document.subscription?.subscriber === account) found.push([document.subscription, reversal.wallUs]);
+    if (document.kind === 'subscription' && document.subscriber === account)
+      found.push([document, reversal.wallUs]);
   return found;
 }
 
@@ -46,8 +47,8 @@ export function isRevokedByOperators(
   { owner, issuedWallUs }: { readonly owner: Peer; readonly issuedWallUs: number },
   wallUs: number,
 ): boolean {
-  const isLocked = ({ signed, liftedWallUs }: Measure): boolean =>
-    liftedWallUs === null || issuedWallUs <= Math.max(signed.wallUs, liftedWallUs);
+  const isLocked = (lock: Measure): boolean =>
+    lock.liftedWallUs === null || issuedWallUs <= Math.max(lock.wallUs, lock.liftedWallUs);
   // An operator needs no account, and so may create keys while its account stays closed.
   const isClosed = ([fromUs, untilUs]: Period): boolean =>
     fromUs <= wallUs && issuedWallUs < (untilUs <= wallUs ? untilUs : fromUs);

@@ -4,9 +4,16 @@ import { GrowingMap } from '../../kernel/growing-map.ts';
 import { nameSetOf, NO_NAMES, withName, type NameSet } from '../../kernel/name-set.ts';
 import { enqueueGossip, gossipListShape } from '../../kernel/gossip-queue.ts';
 import { derived, integer, list, record, shared, table, text, type Of } from '../../kernel/shape.ts';
-import { documentId, ledgerDocumentShape, subscriptionShape, type LedgerDocument } from './documents.ts';
+import {
+  documentId,
+  ledgerDocumentShape,
+  subscriptionShape,
+  type LedgerDocument,
+  entriesOf,
+} from './documents.ts';
 import { withEntry, type RecordCache } from './record-cache.ts';
 import { reasonShape } from '../../wording/reason-shape.ts';
+import { isMeasure } from './measures.ts';
 
 export const MAX_PER_MESSAGE = 32;
 /** Maximum submissions waiting for a disk write. */
@@ -70,8 +77,9 @@ export function putDocument(
   ledger.names = withName(namesOf(ledger), name);
   ledger.documents.set(name, document);
   // Only `collectRecords` matches reversals with their entries, which may arrive in either order.
-  if (document.reversal || reversedNamesOf(ledger).has(name)) ledger.records = null;
-  if (document.reversal) reversedNamesOf(ledger).add(document.reversal.entry);
+  if (document.kind === 'reversal' || isMeasure(document) || reversedNamesOf(ledger).has(name))
+    ledger.records = null;
+  if (document.kind === 'reversal') reversedNamesOf(ledger).add(document.entry);
   if (ledger.records !== null) ledger.records = withEntry(step.node.pure, ledger.records, document);
   if (!isOnDisk) ledger.storing.set(step.keep(name, document), name);
   if (!isNews) return;
@@ -81,7 +89,7 @@ export function putDocument(
 
 export function reversedNamesOf(ledger: Ledger): Set<string> {
   return (ledger.reversedNames ??= new Set(
-    [...ledger.documents.values()].flatMap(({ reversal }) => reversal?.entry ?? []),
+    entriesOf(ledger.documents.values(), 'reversal').map(({ entry }) => entry),
   ));
 }
 

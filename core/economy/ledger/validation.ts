@@ -1,5 +1,5 @@
 import type { Node } from '../../feature/node.ts';
-import type { Peer, Pure } from '../../kernel/peers.ts';
+import type { Pure } from '../../kernel/peers.ts';
 import { HOUR_US } from '../../kernel/time.ts';
 import type { Genesis } from '../../schema/admission-documents.ts';
 import type { DecidedTariffs } from '../../schema/config.ts';
@@ -8,27 +8,21 @@ import { countSigners } from '../../trust/signatures.ts';
 import { isExact } from './amounts.ts';
 import { recordsOf, tariffsOf, totalOf } from './accounts.ts';
 import {
-  ENTRY_KINDS,
   PURPOSES,
   type LedgerDocument,
   type Reversal,
   type Spending,
   type Tariff,
+  type EntryKind,
 } from './documents.ts';
-import {
-  needsVote,
-  hasOneField,
-  nameOfDocument,
-  entryKindOf,
-  subscriberOf,
-  type Records,
-} from './records.ts';
+import { needsVote, subscriberOf, type Records } from './records.ts';
 import { findTariffError, type TariffInForce } from './tariffs.ts';
 import { isRedeemed } from './vouchers.ts';
 import { because, type Reason } from '../../wording/reason.ts';
-import { readMeasure, type Action } from './measures.ts';
+import { isMeasure } from './measures.ts';
 import { findOrderError, hasGround } from './notices.ts';
 import { measuresOf } from './standing.ts';
+import { nameOfDocument } from './names.ts';
 
 /**
  * Validates a document from any source, and returns the error or null. The result does not depend on the clock: by
@@ -41,22 +35,22 @@ export function findDocumentError(
   document: LedgerDocument,
   terms: readonly Pick<Genesis, 'operators' | 'threshold'>[] = termsOf(genesis),
 ): Reason | null {
-  const { tariff, subscription, payment, spending, reversal } = document;
-  if (!hasOneField(document)) return because('not-one-entry');
-  const { genesis: cluster, signatures } = (tariff ?? subscription ?? payment ?? spending ?? reversal)!;
+  const { genesis: cluster, signatures } = document;
   if (cluster !== genesisHash(pure, genesis)) return because('document-other-cluster');
   const account = subscriberOf(document);
   if (account !== null && account < 0) return because('invalid-subscriber');
-  if (subscription !== null && subscription.untilWallUs <= subscription.fromWallUs)
+  if (document.kind === 'subscription' && document.untilWallUs <= document.fromWallUs)
     return because('ends-before-start');
-  if (subscription?.redemption) {
+  if (document.kind === 'subscription' && document.redemption) {
     const operators = terms.flatMap((term) => term.operators);
-    return isRedeemed(pure, operators, subscription) ? null : because('voucher-damaged');
+    return isRedeemed(pure, operators, document) ? null : because('voucher-damaged');
   }
-  const error = spending === null ? null : findSpendingError(spending);
+  if (document.kind === 'refund' && document.to !== null && !/^[0-9a-f]{64}$/.test(document.to))
+    return because('invalid-subscriber');
+  const error = document.kind === 'spending' ? findSpendingError(document) : null;
   if (error !== null) return error;
   // One operator's signature is enough for a tariff that goes to a vote.
-  const isDecided = tariff !== null && decided !== null && needsVote(tariff, decided);
+  const isDecided = document.kind === 'tariff' && decided !== null && needsVote(document, decided);
   const isEntry = takesOneSignature(document) || isDecided;
   const name = nameOfDocument(pure, document);
   const isSigned = terms.some(
@@ -65,10 +59,29 @@ export function findDocumentError(
   return isSigned ? null : because('too-few-signers');
 }
 
-/** Any one operator may enter a subscription or a payment, or reverse one. */
+/** Every kind of entry, and whether it needs the signing threshold instead of one operator. */
+const NEEDS_THRESHOLD: Readonly<Record<Exclude<EntryKind, 'reversal'>, boolean>> = {
+  tariff: true,
+  subscription: false,
+  payment: false,
+  spending: true,
+  lock: false,
+  block: false,
+  revocation: false,
+  refund: true,
+  notice: true,
+  order: true,
+  name: false,
+  invitation: false,
+  withdrawal: false,
+  assignment: false,
+  replacement: false,
+};
+
+/** A reversal needs as many signatures as its entry, and the threshold if it names an unknown kind. */
 export function takesOneSignature(document: LedgerDocument): boolean {
-  const sort = ENTRY_KINDS[document.reversal?.sort ?? entryKindOf(document)];
-  return sort === 'subscription' || sort === 'payment';
+  const kind = document.kind === 'reversal' ? document.entryKind : document.kind;
+  return (NEEDS_THRESHOLD as Record<string, unknown>)[kind] === false;
 }
 
 /**
@@ -76,18 +89,18 @@ export function takesOneSignature(document: LedgerDocument): boolean {
  * first account is opened.
  */
 export function findReversalError(
-  { sort, entry }: Pick<Reversal, 'sort' | 'entry'>,
+  { entryKind, entry }: Pick<Reversal, 'entryKind' | 'entry'>,
   { tariffs, subscriptions, reversed }: Pick<Records, 'tariffs' | 'subscriptions' | 'reversed'>,
   decided: DecidedTariffs | null,
   wallUs: number,
 ): Reason | null {
-  if (ENTRY_KINDS[sort] !== 'tariff' || reversed?.has(entry) === true) return null;
+  if (entryKind !== 'tariff' || reversed?.has(entry) === true) return null;
   const last = tariffs.at(-1);
   if (last?.name !== entry) return because('tariff-not-latest');
   if (decided !== null && needsVote(last.tariff, decided)) return because('tariff-voted');
   const hasAccounts =
     subscriptions.size > 0 ||
-    [...(reversed?.values() ?? [])].some(({ document }) => document.subscription !== null);
+    [...(reversed?.values() ?? [])].some(({ document }) => document.kind === 'subscription');
   return hasAccounts && last.fromWallUs <= wallUs ? because('tariff-in-use') : null;
 }
 
@@ -114,34 +127,42 @@ export function findEntryError(node: Node, wallUs: number, document: LedgerDocum
 /** Checks a new document against the ledger and the clock, regardless of its signatures. */
 export function findTermsError(node: Node, wallUs: number, document: LedgerDocument): Reason | null {
   const { parameters, decided } = node.config;
-  const { tariff, payment, spending, reversal } = document;
-  const action = readMeasure(reversal);
-  if (action !== null)
-    return findMeasureError(node.pure, recordsOf(node), reversal!.subscriber!, action, wallUs);
-  if (reversal) return findReversalError(reversal, recordsOf(node), decided?.tariffs ?? null, wallUs);
-  if (tariff !== null) {
-    const tariffs = tariffsOf(node);
-    const isLate = wallUs > announcedUntil(tariff, tariffs.length === 0);
-    return isLate ? because('tariff-notice') : findTariffError(tariff, tariffs, parameters);
+  switch (document.kind) {
+    case 'reversal':
+      return findReversalError(document, recordsOf(node), decided?.tariffs ?? null, wallUs);
+    case 'tariff': {
+      const tariffs = tariffsOf(node);
+      const isLate = wallUs > announcedUntil(document, tariffs.length === 0);
+      return isLate ? because('tariff-notice') : findTariffError(document, tariffs, parameters);
+    }
+    case 'payment':
+    case 'spending': {
+      const sum = totalOf(node, document.kind === 'payment' ? 'paidMicros' : 'spentMicros') + document.micros;
+      return isExact(sum) ? null : because('total-overflow');
+    }
+    default:
+      return isMeasure(document) ? findMeasureError(node.pure, recordsOf(node), document, wallUs) : null;
   }
-  const entry = payment ?? spending;
-  if (entry === null) return null;
-  const sum = totalOf(node, payment !== null ? 'paidMicros' : 'spentMicros') + entry.micros;
-  return isExact(sum) ? null : because('total-overflow');
 }
 
 export function findMeasureError(
   pure: Pure,
   records: Records,
-  account: Peer,
-  action: Action,
+  document: LedgerDocument,
   wallUs: number,
 ): Reason | null {
-  if (action.kind === 'order') return findOrderError(pure, records, account, action, wallUs);
-  if (action.kind === 'notice')
-    return hasGround(pure, records, account, action, wallUs) ? null : because('notice-groundless');
-  if (action.kind !== 'refund') return null;
-  return action.serial < measuresOf(records, account, 'refund').length ? because('refund-outdated') : null;
+  switch (document.kind) {
+    case 'order':
+      return findOrderError(pure, records, document, wallUs);
+    case 'notice':
+      return hasGround(pure, records, document, wallUs) ? null : because('notice-groundless');
+    case 'refund':
+      return document.serial < measuresOf(records, document.subscriber, 'refund').length
+        ? because('refund-outdated')
+        : null;
+    default:
+      return null;
+  }
 }
 
 /** Returns the submission deadline. The first tariff gets an extra hour for signing, since it replaces no price. */

@@ -15,7 +15,6 @@ import { because, type Reason } from '../../wording/reason.ts';
 import { reasonShape } from '../../wording/reason-shape.ts';
 import { isOperator, recordsOf, subscriptionOf } from './accounts.ts';
 import { redemptionShape, type LedgerDocument, type Subscription, type Voucher } from './documents.ts';
-import { hasMemo } from './memos.ts';
 import { nameOf } from './names.ts';
 import { ledgerOf, MAX_WAITING, putDocument, type LedgerStep } from './state.ts';
 
@@ -57,8 +56,17 @@ export function isRedeemed(pure: Pure, operators: readonly Peer[], subscription:
 }
 
 /** Returns true if the ledger has an account from the document's voucher. A faulty gateway thus cannot reuse a voucher. */
-export function reusesVoucher(node: Node, { subscription }: LedgerDocument): boolean {
-  return !!subscription?.redemption && findAccount(node, subscription.redemption.voucher) !== undefined;
+export function reusesVoucher(node: Node, document: LedgerDocument): boolean {
+  if (document.kind !== 'subscription' || !document.redemption) return false;
+  return findAccount(node, document.redemption.voucher) !== undefined;
+}
+
+function addWithdrawal(nonces: Set<string>, document: LedgerDocument): void {
+  if (document.kind === 'withdrawal') nonces.add(document.nonce);
+}
+
+function isWithdrawn({ features: { ledger } }: Node, { nonce }: Voucher): boolean {
+  return ledger !== null && aggregateMap(ledger.documents, () => new Set<string>(), addWithdrawal).has(nonce);
 }
 
 function findAccount({ features, pure }: Node, voucher: Voucher): Subscription | undefined {
@@ -67,9 +75,9 @@ function findAccount({ features, pure }: Node, voucher: Voucher): Subscription |
   const accounts = aggregateMap(
     ledger.documents,
     () => new Map<string, Subscription>(),
-    (index, { subscription }) => {
-      if (subscription?.redemption)
-        index.set(nameOf(pure, 'voucher', subscription.redemption.voucher), subscription);
+    (index, document) => {
+      if (document.kind === 'subscription' && document.redemption)
+        index.set(nameOf(pure, 'voucher', document.redemption.voucher), document);
     },
     findAccount,
   );
@@ -93,7 +101,7 @@ export function checkVoucher(node: Node, wallUs: number, voucher: Voucher, subsc
   const isRival = (one: Subscription): boolean =>
     one.subscriber === subscriber || one.redemption!.voucher.nonce === voucher.nonce;
   if (pending.length >= MAX_WAITING || pending.some(isRival)) return PENDING;
-  if (hasMemo(node, 'withdrawal', voucher.nonce)) return because('voucher-withdrawn');
+  if (isWithdrawn(node, voucher)) return because('voucher-withdrawn');
   if (wallUs >= voucher.untilWallUs) return because('voucher-expired');
   if (!isOperator(node, operator)) return because('voucher-signer');
   if (voucher.epoch !== node.epoch) return because('voucher-predates-data');
@@ -123,7 +131,7 @@ export function storeRedemption(step: LedgerStep, n: number, signature: string):
   const { pure, self } = step.node;
   const subscription = { ...redeeming.get(n)!, signatures: [{ operator: self, signature }] };
   redeeming.delete(n);
-  if (hasMemo(step.node, 'withdrawal', subscription.redemption!.voucher.nonce)) return;
+  if (isWithdrawn(step.node, subscription.redemption!.voucher)) return;
   redeeming.set(
     step.keep(nameOf(pure, 'subscription', subscription), documentOf(subscription)),
     subscription,
@@ -146,5 +154,5 @@ export function publishRedemption(step: LedgerStep, n: number): void {
 }
 
 function documentOf(subscription: Subscription): LedgerDocument {
-  return { tariff: null, subscription, payment: null, spending: null, reversal: null };
+  return { kind: 'subscription', ...subscription };
 }

@@ -7,6 +7,7 @@ import { subscriptionOf, tariffAt } from '../ledger/accounts.ts';
 import { dayOf, startOfDay } from '../billing/calendar.ts';
 import { recordUsage, usage } from './metering.ts';
 import { nameOfPodDay } from '../ledger/names.ts';
+import { entriesOf } from '../ledger/documents.ts';
 
 /** Pods metered per step. PAUSE_US is the delay between steps. */
 const BATCH_SIZE = 64;
@@ -44,7 +45,7 @@ export function startCounting(step: StorageStep): void {
   const { features, pods } = step.node;
   if (pods === null || step.state !== null) return;
   const documents = features.ledger?.documents.values() ?? [];
-  if ([...documents].every(({ tariff }) => (tariff?.storageMicros ?? null) === null)) return;
+  if (entriesOf(documents, 'tariff').every(({ storageMicros }) => (storageMicros ?? null) === null)) return;
   waitForDayEnd(step);
 }
 

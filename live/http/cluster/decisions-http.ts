@@ -1,7 +1,7 @@
 /** Serves a node's complete decision log, which clients can verify offline. */
 import type { Express } from 'express';
 import { recordsOf } from '../../../core/economy/ledger/accounts.ts';
-import { tariffShape } from '../../../core/economy/ledger/documents.ts';
+import { tariffShape, type Tariff } from '../../../core/economy/ledger/documents.ts';
 import { CLUSTER } from '../../../core/governance/documents/documents.ts';
 import { findDivergences, type Divergence } from '../../../core/governance/councils/guidance.ts';
 import type { Parameters } from '../../../core/schema/parameters.ts';
@@ -118,9 +118,9 @@ function listTariffs({ ids, driver: { node } }: LiveNode): DecisionsResponse['ta
   const ledger = node.features.ledger;
   const adopted = new Map(recordsOf(node).tariffs.map(({ name, fromWallUs }) => [name, fromWallUs]));
   return [...(ledger?.documents ?? [])]
-    .filter(([, { tariff }]) => tariff !== null)
-    .map(([name, { tariff }]) => ({
-      tariff: toJson(tariffShape, tariff, (peer) => ids.idOf(peer)),
+    .filter(([, { kind }]) => kind === 'tariff')
+    .map(([name, tariff]) => ({
+      tariff: toJson(tariffShape, tariff as Tariff, (peer) => ids.idOf(peer)),
       fromWallUs: adopted.get(name) ?? null,
     }));
 }

@@ -30,7 +30,7 @@ import { nameOf, sendError } from '../base/http-replies.ts';
 import type { Authenticator } from '../access/authenticator.ts';
 import { awaitCatchUp, describeGap } from './billing-gap.ts';
 import { findLines, itemise } from './itemised-bills.ts';
-import { readMeasure } from '../../../core/economy/ledger/measures.ts';
+import { isMeasure } from '../../../core/economy/ledger/measures.ts';
 import { shownDocumentsOf, shownSubscription } from './cleared-names.ts';
 import { routeStanding } from './standing-http.ts';
 import { routeOwnEntries } from './own-entries.ts';
@@ -172,28 +172,28 @@ class AccountAnswers {
     }));
   }
 
-  /** Measures, reversed entries and reversals are listed apart, because older clients do not know them. */
+  /** Measures, reversed entries and reversals are listed apart, so `documents` has only what is in force. */
   documents(): { documents: unknown[]; reversed: unknown[]; measures: unknown[] } {
     const { node } = this.live.driver;
     const { reversed } = recordsOf(node);
     const page = { documents: [] as unknown[], reversed: [] as unknown[], measures: [] as unknown[] };
     for (const [name, document] of shownDocumentsOf(node)) {
-      const isMeasure = readMeasure(document.reversal) !== null;
       // A reversal without effect is left out.
-      if (document.reversal && !isMeasure && reversed?.has(document.reversal.entry) !== true) continue;
+      if (isMemo(document) || (document.kind === 'reversal' && reversed?.has(document.entry) !== true))
+        continue;
       const fields = this.toJson(ledgerDocumentShape, document) as Record<string, unknown>;
-      const list = document.reversal || reversed?.has(name) === true ? page.reversed : page.documents;
-      (isMeasure ? page.measures : list).push(
+      const list =
+        document.kind === 'reversal' || reversed?.has(name) === true ? page.reversed : page.documents;
+      (isMeasure(document) ? page.measures : list).push(
         Object.fromEntries(Object.entries(fields).filter(([, value]) => value !== null)),
       );
     }
     return page;
   }
 
-  memos(): object[] {
-    return [...shownDocumentsOf(this.live.driver.node).values()].flatMap(({ reversal: one }) =>
-      one && isMemo(one) ? { entry: one.entry, reason: one.reason, wallUs: one.wallUs } : [],
-    );
+  memos(): unknown[] {
+    const documents = [...shownDocumentsOf(this.live.driver.node).values()];
+    return documents.filter(isMemo).map((memo) => this.toJson(ledgerDocumentShape, memo));
   }
 
   /** Serves an account request if the caller is authorised and this gateway stores the account. */

@@ -1,5 +1,5 @@
 /** Keeps the names that operators have cleared out of responses. The signed documents on the disks still have them. */
-import type { LedgerDocument, Reversal, Subscription } from '../../../core/economy/ledger/documents.ts';
+import type { LedgerDocument, Subscription } from '../../../core/economy/ledger/documents.ts';
 import { aggregateMap } from '../../../core/kernel/growing-map.ts';
 import type { Node } from '../../../core/node/node-state.ts';
 
@@ -7,23 +7,19 @@ function documentsOf({ features }: Node): ReadonlyMap<string, LedgerDocument> {
   return features.ledger?.documents ?? new Map();
 }
 
-function addClearing(dates: Map<string, number>, { reversal: memo }: LedgerDocument): void {
-  if (memo?.entry.startsWith('name ') && memo.reason === '')
-    dates.set(memo.entry, Math.max(memo.wallUs, dates.get(memo.entry) ?? 0));
+function addClearing(dates: Map<string, number>, memo: LedgerDocument): void {
+  if (memo.kind === 'name' && memo.name === '')
+    dates.set(memo.account, Math.max(memo.wallUs, dates.get(memo.account) ?? 0));
 }
 
-/** Returns when an account's name was last cleared, or -1. `entry` is that of the account's name memos. */
-function clearedWallUs(node: Node, entry: string): number {
-  return aggregateMap(documentsOf(node), () => new Map<string, number>(), addClearing).get(entry) ?? -1;
-}
-
-function entryOf({ pure }: Node, { subscriber }: Subscription): string {
-  return `name ${pure.idOf(subscriber)}`;
+/** Returns when the name of the account with this id was last cleared, or -1. */
+function clearedWallUs(node: Node, account: string): number {
+  return aggregateMap(documentsOf(node), () => new Map<string, number>(), addClearing).get(account) ?? -1;
 }
 
 export function shownSubscription(node: Node, subscription: Subscription): Subscription {
   const { redemption } = subscription;
-  if (!redemption || clearedWallUs(node, entryOf(node, subscription)) < 0) return subscription;
+  if (!redemption || clearedWallUs(node, node.pure.idOf(subscription.subscriber)) < 0) return subscription;
   return { ...subscription, redemption: { ...redemption, voucher: { ...redemption.voucher, invitee: '' } } };
 }
 
@@ -31,20 +27,20 @@ export function shownSubscription(node: Node, subscription: Subscription): Subsc
 export function shownDocumentsOf(node: Node): Map<string, LedgerDocument> {
   const shown = new Map(documentsOf(node));
   const clearings = new Map<string, number>();
-  const note = (name: string, entry: string): void =>
-    void clearings.set(name, Math.max(clearedWallUs(node, entry), clearings.get(name) ?? -1));
-  for (const { subscription, reversal } of shown.values()) {
-    if (subscription?.redemption) note(subscription.redemption.voucher.invitee, entryOf(node, subscription));
-    if (reversal && reversal.wallUs < clearedWallUs(node, reversal.entry))
-      note(reversal.reason, reversal.entry);
-  }
-  const isCleared = ({ entry, reason, wallUs }: Reversal): boolean =>
-    wallUs < (entry.startsWith('invitation ') ? (clearings.get(reason) ?? -1) : clearedWallUs(node, entry));
+  const note = (name: string, account: string): void =>
+    void clearings.set(name, Math.max(clearedWallUs(node, account), clearings.get(name) ?? -1));
   for (const [hash, document] of shown) {
-    const { subscription, reversal } = document;
-    if (subscription) shown.set(hash, { ...document, subscription: shownSubscription(node, subscription) });
-    if (reversal && isCleared(reversal))
-      shown.set(hash, { ...document, reversal: { ...reversal, reason: '' } });
+    if (document.kind === 'subscription' && document.redemption) {
+      note(document.redemption.voucher.invitee, node.pure.idOf(document.subscriber));
+      shown.set(hash, { ...document, ...shownSubscription(node, document) });
+    }
+    if (document.kind === 'name' && document.wallUs < clearedWallUs(node, document.account)) {
+      note(document.name, document.account);
+      shown.set(hash, { ...document, name: '' });
+    }
   }
+  for (const [hash, document] of shown)
+    if (document.kind === 'invitation' && document.wallUs < (clearings.get(document.invitee) ?? -1))
+      shown.set(hash, { ...document, invitee: '' });
   return shown;
 }

@@ -24,17 +24,32 @@ export function routeOwnEntries(app: Express, live: LiveNode, authenticator: Aut
 
 function findEntries({ driver, ids }: LiveNode, person: Peer): [hash: string, LedgerDocument][] {
   const all = [...shownDocumentsOf(driver.node)];
-  // A memo has no subscriber. Its subject is the account's id, an entry's hash or an invitation's nonce.
-  // A transfer of credit names its recipient in the same way.
   const subjects = new Set([ids.idOf(person)]);
   for (const [hash, document] of all) {
     if (subscriberOf(document) !== person) continue;
     subjects.add(hash);
-    const voucher = document.subscription?.redemption?.voucher;
-    if (voucher !== undefined) subjects.add(voucher.nonce);
+    if (document.kind === 'subscription' && document.redemption)
+      subjects.add(document.redemption.voucher.nonce);
   }
-  return all.filter(
-    ([hash, { reversal }]) =>
-      subjects.has(hash) || reversal?.entry.split(' ').some((word) => subjects.has(word)),
-  );
+  return all.filter(([hash, document]) => subjects.has(hash) || subjects.has(referenceOf(document)));
+}
+
+/** Returns the account id, hash or invitation nonce to which a document refers, besides its subscriber. */
+function referenceOf(document: LedgerDocument): string {
+  switch (document.kind) {
+    case 'name':
+    case 'replacement':
+      return document.account;
+    case 'invitation':
+    case 'withdrawal':
+      return document.nonce;
+    case 'assignment':
+      return document.payment;
+    case 'refund':
+      return document.to ?? '';
+    case 'reversal':
+      return document.entry;
+    default:
+      return '';
+  }
 }

@@ -51,24 +51,22 @@ function standingOf(node: Node, account: Peer, nowUs: number): AccountStanding {
   const orders = measuresInForce(records, account, 'order');
   return {
     isClosed: isClosed(node, account, nowUs),
-    locks: measuresInForce(records, account, 'lock').map(({ signed: { reason, wallUs } }) => ({
+    locks: measuresInForce(records, account, 'lock').map(({ reason, wallUs }) => ({
       reason,
       wallUs,
     })),
-    blocks: measuresInForce(records, account, 'block').map(({ pod, signed: { reason, wallUs } }) => ({
+    blocks: measuresInForce(records, account, 'block').map(({ pod, reason, wallUs }) => ({
       number: pod,
       reason,
       wallUs,
     })),
-    notices: noticesOf(node.pure, records, account, nowUs).map(
-      ({ name, pod, signed: { reason, wallUs } }) => ({
-        id: name,
-        number: pod,
-        reason,
-        wallUs,
-        earliestWallUs: wallUs + NOTICE_US,
-        isOrdered: orders.some(({ notice }) => notice === name),
-      }),
-    ),
+    notices: noticesOf(node.pure, records, account, nowUs).map(({ name, pod, reason, wallUs }) => ({
+      id: name,
+      number: pod,
+      reason,
+      wallUs,
+      earliestWallUs: wallUs + NOTICE_US,
+      isOrdered: orders.some(({ notice }) => notice === name),
+    })),
   };
 }

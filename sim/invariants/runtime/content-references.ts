@@ -2,7 +2,7 @@ import type { Envelope } from '../../../core/kernel/envelope.ts';
 import type { Kind } from '../../../core/kernel/payload.ts';
 import { NOTED, NOTES, VERIFIED, VERIFY } from '../../../core/schema/kinds.ts';
 import { KINDS } from '../../../core/node/protocol.ts';
-import type { Ref, Shape } from '../../../core/kernel/shape.ts';
+import { type Ref, type Shape, caseOf } from '../../../core/kernel/shape.ts';
 import type { World } from '../../world/world.ts';
 import { ALWAYS } from '../fault-model/limits.ts';
 import { InternalCheck } from '../support/invariant.ts';
@@ -71,9 +71,13 @@ export class ContentReferencesCheck extends InternalCheck {
       case 'list':
         for (const item of value as unknown[]) this.compare(world, shape.item, item, say);
         return;
+      case 'variant': {
+        const { kind: _, ...fields } = value as { kind: string };
+        return this.compare(world, caseOf(shape, value), fields, say);
+      }
       case 'record': {
         const fields = value as Readonly<Record<string, unknown>>;
-        // Fields added in a later release may be absent.
+        // An added field may be absent.
         for (const [i, name] of shape.names.entries())
           if (name in fields) this.compare(world, shape.shapes[i], fields[name], say);
         if (Object.keys(fields).some((name) => !shape.names.includes(name)))

@@ -39,7 +39,7 @@ export class ExchangeLog {
   list(): (Subject & Omit<Exchange, 'about'>)[] {
     return this.all.map(({ about, ...exchange }) => ({
       ...exchange,
-      ...('name' in about ? about : this.ledger.describe(about)),
+      ...('kind' in about ? this.ledger.describe(about) : about),
     }));
   }
 

@@ -1,10 +1,11 @@
-/** Names ledger documents as operators know them. The ledger itself stores most of their acts as reversals. */
+/** Names ledger documents as operators know them.  */
 import type { LedgerDocument, Reversal, Subscription } from '../../../core/economy/ledger/documents.ts';
-import { readMeasure, type Action } from '../../../core/economy/ledger/measures.ts';
+import { isMeasure, type MeasureKind } from '../../../core/economy/ledger/measures.ts';
 import { isMemo } from '../../../core/economy/ledger/memos.ts';
-import { entryKindOf, isAccountClosure, nameOfDocument } from '../../../core/economy/ledger/records.ts';
+import { isAccountClosure, subscriberOf } from '../../../core/economy/ledger/records.ts';
 import type { Peer } from '../../../core/kernel/peers.ts';
 import type { Identities } from '../../base/identities.ts';
+import { nameOfDocument } from '../../../core/economy/ledger/names.ts';
 
 export interface Subject {
   /** The message's name, such as `leave` or `uses-query`, or the kind of a submitted document, such as `payment`. */
@@ -15,7 +16,7 @@ export interface Subject {
   readonly pod: number | null;
 }
 
-const MEASURES: Readonly<Record<Action['kind'], string>> = {
+const MEASURES: Readonly<Record<MeasureKind, string>> = {
   lock: 'lock',
   block: 'block',
   revocation: 'api-key-revoke',
@@ -40,18 +41,26 @@ export class LedgerSubjects {
     const hash = nameOfDocument(this.identities, document);
     if (this.documents.has(hash)) return;
     this.documents.set(hash, document);
-    const { subscription } = document;
-    if (!subscription) return;
-    const earlier = this.subscriptions.get(subscription.subscriber) ?? [];
-    const all = [...earlier, subscription].sort((left, right) => left.fromWallUs - right.fromWallUs);
-    this.subscriptions.set(subscription.subscriber, all);
+    if (document.kind !== 'subscription') return;
+    const earlier = this.subscriptions.get(document.subscriber) ?? [];
+    const all = [...earlier, document].sort((left, right) => left.fromWallUs - right.fromWallUs);
+    this.subscriptions.set(document.subscriber, all);
   }
 
-  describe({ subscription, payment, spending, reversal }: LedgerDocument): Subject {
-    if (reversal) return this.describeReversal(reversal);
-    const account = (subscription ?? payment ?? spending)?.subscriber ?? null;
-    if (subscription) return { name: this.nameOfSubscription(subscription), account, pod: null };
-    return { name: payment ? 'payment' : spending ? 'spending' : 'tariff', account, pod: null };
+  describe(document: LedgerDocument): Subject {
+    if (document.kind === 'reversal') return this.describeReversal(document);
+    return {
+      name: this.nameOf(document),
+      account: subscriberOf(document),
+      pod: 'pod' in document ? document.pod : null,
+    };
+  }
+
+  private nameOf(document: LedgerDocument): string {
+    if (isMemo(document)) return 'memo';
+    if (document.kind === 'refund' && document.to !== null) return 'transfer';
+    if (isMeasure(document)) return MEASURES[document.kind];
+    return document.kind === 'subscription' ? this.nameOfSubscription(document) : document.kind;
   }
 
   private nameOfSubscription(subscription: Subscription): string {
@@ -64,17 +73,11 @@ export class LedgerSubjects {
 
   private describeReversal(reversal: Reversal): Subject {
     const account = reversal.subscriber;
-    if (isMemo(reversal)) return { name: 'memo', account, pod: null };
-    const measure = readMeasure(reversal);
-    if (measure !== null) {
-      const name = measure.kind === 'refund' && measure.to !== null ? 'transfer' : MEASURES[measure.kind];
-      return { name, account, pod: 'pod' in measure ? measure.pod : null };
-    }
     const entry = this.documents.get(reversal.entry);
     if (entry === undefined) return { name: 'void-reversal', account, pod: null };
     const reversed = this.describe(entry);
     // A reversal that states the wrong account or kind of entry is stored, but cancels nothing.
-    if (reversal.sort !== entryKindOf(entry) || account !== reversed.account)
+    if (reversal.entryKind !== entry.kind || account !== reversed.account)
       return { ...reversed, name: 'void-reversal' };
     return { ...reversed, name: REVERSALS[reversed.name] ?? `${reversed.name}-reversal` };
   }

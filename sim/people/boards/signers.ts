@@ -213,8 +213,16 @@ export class Signers implements Actor {
       .filter(({ endorsements }) => endorsements.every((one) => one.operator !== operator))
       .map(({ terms }) => terms);
     if (turn % DRAFT_TURNS === 0 && drafts.size < DRAFTS) {
-      const reversal = { genesis, entry: '', sort: 0, subscriber: null, wallUs, reason: '', signatures: [] };
-      const entry = { tariff: null, subscription: null, payment: null, spending: null, reversal };
+      const reversal = {
+        genesis,
+        entry: '',
+        entryKind: 'tariff',
+        subscriber: null,
+        wallUs,
+        reason: '',
+        signatures: [],
+      };
+      const entry = { kind: 'reversal' as const, ...reversal };
       unsigned.push({ draftedWallUs: wallUs, basis: '', charter: null, entry });
     }
     for (const terms of unsigned) {

@@ -1,4 +1,4 @@
-import type { Subscription } from '../../../core/economy/ledger/documents.ts';
+import type { LedgerEntry } from '../../../core/economy/ledger/documents.ts';
 import type { Peer } from '../../../core/kernel/peers.ts';
 import { NEVER_US, SECOND_US } from '../../../core/kernel/time.ts';
 import { genesisHash } from '../../../core/trust/genesis.ts';
@@ -16,7 +16,7 @@ export function signClosure(
   cluster: number,
   subscriber: Peer,
   { action, atUs }: AccountOrder,
-): Subscription[] {
+): LedgerEntry<'subscription'>[] {
   if (action !== 'close' && action !== 'replace') return [];
   const endWallUs = WALL_EPOCH_US + atUs;
   const closure = signSubscription(world, cluster, subscriber, endWallUs - 1, endWallUs);
@@ -30,7 +30,7 @@ export function signSubscription(
   subscriber: Peer,
   fromWallUs: number,
   untilWallUs: number,
-): Subscription {
+): LedgerEntry<'subscription'> {
   const genesis = genesisHash(
     identities,
     operators.genesisOf(machines.find((one) => one.cluster === cluster)!),

@@ -1,6 +1,5 @@
 import { LEDGER_SUBMIT } from '../../../core/economy/ledger.ts';
 import type { LedgerDocument, Voucher } from '../../../core/economy/ledger/documents.ts';
-import { invitationSubjectOf, memoTerms } from '../../../core/economy/ledger/memos.ts';
 import { nameOf } from '../../../core/economy/ledger/names.ts';
 import { REDEEM } from '../../../core/economy/ledger/vouchers.ts';
 import type { Peer } from '../../../core/kernel/peers.ts';
@@ -17,8 +16,6 @@ import { drawKeyed } from '../../engine/seeds.ts';
 type Obstacle = '' | 'withdrawal' | 'closure' | 'race';
 /** Each order signs one voucher per obstacle. */
 export const OBSTACLES = { inviteMember: [''], refuseMember: ['withdrawal', 'closure', 'race'] } as const;
-
-const BLANK = { tariff: null, subscription: null, payment: null, spending: null, reversal: null };
 const PREPAID_TOKENS = 5_000;
 const KEYS = 3;
 const LIFETIME_US = 15 * SECOND_US;
@@ -65,20 +62,16 @@ export class Invitees {
   /** Lists the invitation in the ledger, as the command line does. */
   private record(voucher: Voucher): void {
     const { identities, operators, nowUs } = this.world;
-    const { genesis, operator, invitee } = voucher;
-    const memo = memoTerms(
-      'invitation',
-      invitationSubjectOf(voucher, identities),
-      WALL_EPOCH_US + nowUs,
-      invitee,
-    );
-    const reversal = signMoney(identities, 'reversal', { genesis, ...memo }, [operator]);
-    operators.order(this.gateway, LEDGER_SUBMIT, { documents: [{ ...BLANK, reversal }] }, null);
+    const { genesis, operator, invitee, nonce, untilWallUs } = voucher;
+    const gateway = identities.idOf(voucher.gateway);
+    const terms = { genesis, wallUs: WALL_EPOCH_US + nowUs, nonce, untilWallUs, gateway, invitee };
+    const documents = [signMoney(identities, 'invitation', terms, [operator])];
+    operators.order(this.gateway, LEDGER_SUBMIT, { documents }, null);
   }
 
   private obstruct({ genesis, operator, nonce }: Voucher): void {
     const { identities, operators } = this.world;
-    const memo = { genesis, ...memoTerms('withdrawal', nonce, WALL_EPOCH_US) };
+    const memo = { genesis, nonce, wallUs: WALL_EPOCH_US };
     // The closure is older than any account that a key opens before it arrives, so it never ends that account.
     const closure = {
       genesis,
@@ -88,11 +81,10 @@ export class Invitees {
     };
     const documents: LedgerDocument[] =
       this.obstacle === 'closure'
-        ? this.keys.map((subscriber) => ({
-            ...BLANK,
-            subscription: signMoney(identities, 'subscription', { ...closure, subscriber }, [operator]),
-          }))
-        : [{ ...BLANK, reversal: signMoney(identities, 'reversal', memo, [operator]) }];
+        ? this.keys.map((subscriber) =>
+            signMoney(identities, 'subscription', { ...closure, subscriber }, [operator]),
+          )
+        : [signMoney(identities, 'withdrawal', memo, [operator])];
     operators.order(this.gateway, LEDGER_SUBMIT, { documents }, null);
   }
 

@@ -1,8 +1,8 @@
 import {
   type LedgerDocument,
   type Payment,
-  ENTRY_KINDS,
   PURPOSES,
+  type EntryKind,
 } from '../../../core/economy/ledger/documents.ts';
 import { nameOf } from '../../../core/economy/ledger/names.ts';
 import type { Peer } from '../../../core/kernel/peers.ts';
@@ -14,7 +14,7 @@ import { signMoney } from './signed-money.ts';
 const APART_S = 30;
 const YEAR_US = 365 * 24 * HOUR_US;
 
-type Submission = readonly [document: Partial<LedgerDocument>, afterUs: number];
+type Submission = readonly [document: LedgerDocument, afterUs: number];
 
 /**
  * Signs a wrong entry that accompanies a payment, and its reversal. `word` selects the mistake, and which of the two
@@ -32,7 +32,7 @@ export function signMistake(
   const variant = Math.floor(word / APART_S);
   const [entryUs, reversalUs] = variant % 2 === 0 ? [0, delayUs] : [delayUs, 0];
   const reverse = (
-    sort: (typeof ENTRY_KINDS)[number],
+    entryKind: EntryKind,
     entry: string,
     account: Peer | null,
     signers: readonly Peer[],
@@ -40,12 +40,12 @@ export function signMistake(
     const terms = {
       genesis,
       entry,
-      sort: ENTRY_KINDS.indexOf(sort),
+      entryKind,
       subscriber: account,
       wallUs: wallUs + reversalUs,
       reason: 'mistyped',
     };
-    return [{ reversal: signMoney(identities, 'reversal', terms, signers) }, reversalUs];
+    return [signMoney(identities, 'reversal', terms, signers), reversalUs];
   };
   if (variant % 5 === 0) {
     // An account is closed a year ahead.
@@ -58,7 +58,7 @@ export function signMistake(
     };
     const subscription = signMoney(identities, 'subscription', terms, [author]);
     return [
-      [{ subscription }, entryUs],
+      [subscription, entryUs],
       reverse('subscription', nameOf(identities, 'subscription', terms), subscriber, [author]),
     ];
   }
@@ -66,7 +66,7 @@ export function signMistake(
     const terms = { ...right, purpose: PURPOSES.indexOf('rebate'), payee: 'rebate', isImport: false };
     const spending = signMoney(identities, 'spending', terms, operators);
     return [
-      [{ spending }, entryUs],
+      [spending, entryUs],
       reverse('spending', nameOf(identities, 'spending', terms), subscriber, operators),
     ];
   }
@@ -77,7 +77,7 @@ export function signMistake(
   }
   const payment = signMoney(identities, 'payment', { ...right, micros: 100 * micros }, [author]);
   return [
-    [{ payment }, entryUs],
+    [payment, entryUs],
     reverse('payment', nameOf(identities, 'payment', payment), subscriber, [author]),
   ];
 }

@@ -1,17 +1,16 @@
-import type { LedgerDocument } from '../../../core/economy/ledger/documents.ts';
-import { nameOf } from '../../../core/economy/ledger/names.ts';
+import type { LedgerEntry, EntryKind } from '../../../core/economy/ledger/documents.ts';
+import { nameOfDocument } from '../../../core/economy/ledger/names.ts';
 import type { Peer } from '../../../core/kernel/peers.ts';
 import type { Identities } from '../../base/identities.ts';
 
-type Signed<Sort extends keyof LedgerDocument> = NonNullable<LedgerDocument[Sort]>;
-
-export function signMoney<Sort extends keyof LedgerDocument>(
+export function signMoney<Kind extends EntryKind>(
   identities: Identities,
-  sort: Sort,
-  terms: Omit<Signed<Sort>, 'signatures'>,
+  kind: Kind,
+  terms: Omit<LedgerEntry<Kind>, 'kind' | 'signatures'>,
   signers: readonly Peer[],
-): Signed<Sort> {
-  const name = nameOf(identities, sort, terms as never);
+): LedgerEntry<Kind> {
+  const draft = { ...terms, kind, signatures: [] } as unknown as LedgerEntry<Kind>;
+  const name = nameOfDocument(identities, draft);
   const signatures = signers.map((operator) => ({ operator, signature: identities.mint(operator, name) }));
-  return Object.assign({}, terms, { signatures }) as unknown as Signed<Sort>;
+  return { ...draft, signatures };
 }

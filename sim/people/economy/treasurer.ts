@@ -4,7 +4,8 @@ import {
   type Payment,
   type Spending,
   type Subscription,
-  type Tariff,
+  entriesOf,
+  type LedgerEntry,
 } from '../../../core/economy/ledger/documents.ts';
 import { deriveBooks, type Books } from '../../../core/economy/billing/bookkeeping.ts';
 import { LEDGER_QUERY, LEDGER_SUBMIT, LEDGER_PAGE, LEDGER_SUBMITTED } from '../../../core/economy/ledger.ts';
@@ -121,10 +122,13 @@ export class Treasurer {
   start(): void {
     const { world, economy, billing, outlays } = this;
     for (const tariff of economy.tariffs)
-      this.bring({ tariff: this.signTariff(tariff) }, Math.max(tariff.announcedUs, world.nowUs));
+      this.bring(this.signTariff(tariff), Math.max(tariff.announcedUs, world.nowUs));
     for (const { subscriptions } of billing.accounts)
       for (const [i, subscription] of subscriptions.entries())
-        this.bring({ subscription }, i === 0 ? world.nowUs : subscription.fromWallUs - WALL_EPOCH_US);
+        this.bring(
+          { kind: 'subscription', ...subscription },
+          i === 0 ? world.nowUs : subscription.fromWallUs - WALL_EPOCH_US,
+        );
     billing.start();
     outlays.start();
   }
@@ -156,7 +160,7 @@ export class Treasurer {
     this.askedAs = this.world.operators.say(this.speaker, node, LEDGER_QUERY, { after });
   }
 
-  private signTariff(planned: ResolvedTariff): Tariff {
+  private signTariff(planned: ResolvedTariff): LedgerEntry<'tariff'> {
     const { world, genesis, operators, economy } = this;
     const { fromUs, fixedMicros, lifelineRequests, blocks, renewalPpm, jobsPpm, levyPpm } = planned;
     const { storageMicros = null } = planned;
@@ -180,7 +184,7 @@ export class Treasurer {
     const { world, genesis, speaker } = this;
     const terms = { genesis, subscriber, micros, wallUs: WALL_EPOCH_US + atUs, reference };
     const payment = signMoney(world.identities, 'payment', terms, [speaker]);
-    this.bring({ payment }, atUs);
+    this.bring(payment, atUs);
     const word = drawKeyed(world.roots.users, world.keyOf(subscriber), MISTAKES + this.paymentCount++);
     if ((word * 1_000_000) / 2 ** 32 < (this.economy.mistakesPpm ?? 0))
       for (const [document, afterUs] of signMistake(world.identities, terms, speaker, this.operators, word))
@@ -207,15 +211,12 @@ export class Treasurer {
     };
     const by = signers === null ? operators : signers.map((number) => founders[number - 1]);
     const spending = signMoney(world.identities, 'spending', terms, by);
-    this.bring({ spending }, world.nowUs);
+    this.bring(spending, world.nowUs);
     return spending;
   }
 
-  private bring(one: Partial<LedgerDocument>, atUs: number): void {
-    this.courier.bring(
-      { tariff: null, subscription: null, payment: null, spending: null, reversal: null, ...one },
-      atUs,
-    );
+  private bring(document: LedgerDocument, atUs: number): void {
+    this.courier.bring(document, atUs);
     this.planBringing();
   }
 
@@ -269,8 +270,8 @@ export class Treasurer {
       if (next !== null) this.readLedger(next);
     }
     if (key !== this.broughtAs || envelope.kind !== LEDGER_SUBMITTED) return;
-    for (const { spending } of this.courier.hear(envelope.body, this.world.nowUs))
-      if (spending !== null) this.outlays.onTaken(spending);
+    for (const spending of entriesOf(this.courier.hear(envelope.body, this.world.nowUs), 'spending'))
+      this.outlays.onTaken(spending);
     this.planBringing();
   }
 }

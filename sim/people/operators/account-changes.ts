@@ -1,5 +1,3 @@
-import { ENTRY_KINDS } from '../../../core/economy/ledger/documents.ts';
-import { memoTerms, type MemoTopic } from '../../../core/economy/ledger/memos.ts';
 import type { Peer } from '../../../core/kernel/peers.ts';
 import { NEVER_US, SECOND_US } from '../../../core/kernel/time.ts';
 import type { AccountAction, AccountOrder } from '../../scenario/orders/resolved-orders.ts';
@@ -34,7 +32,7 @@ export class AccountChange extends Measures {
       case 'createKey':
         // Where the cluster bills, its treasurer opens the accounts.
         if (world.scenario.clusters[cluster].economy === undefined)
-          this.add({ subscription: signSubscription(world, cluster, this.account, 0, NEVER_US) }, 0);
+          this.add(signSubscription(world, cluster, this.account, 0, NEVER_US), 0);
         break;
       case 'dropKey':
       case 'revokeKey':
@@ -56,8 +54,7 @@ export class AccountChange extends Measures {
       case 'replace':
         this.close(order);
         this.moveCredit(this.next);
-        this.note('replacement', world.identities.idOf(this.next), world.identities.idOf(this.account));
-        this.note('name', world.identities.idOf(this.next), `Zoë ${order.member}`);
+        this.handOver(`Zoë ${order.member}`);
     }
   }
 
@@ -87,9 +84,9 @@ export class AccountChange extends Measures {
     const [closure, reopening] = signClosure(this.world, this.cluster, this.account, order);
     this.restrictions.push({
       kind: 'closure',
-      name: this.add({ subscription: closure }, 0, Infinity),
+      name: this.add(closure, 0, Infinity),
       wallUs: closure.untilWallUs,
-      lifting: reopening === undefined ? '' : this.add({ subscription: reopening }, RESTRICTION_US, Infinity),
+      lifting: reopening === undefined ? '' : this.add(reopening, RESTRICTION_US, Infinity),
       liftedWallUs: reopening?.fromWallUs ?? Infinity,
     });
   }
@@ -105,18 +102,21 @@ export class AccountChange extends Measures {
     const reference = `advance ${serial + 1}`;
     const terms = { genesis, subscriber: account, micros: ADVANCE_MICROS, wallUs, reference };
     const payment = signMoney(identities, 'payment', terms, operators.everyoneOf(cluster));
-    this.note('assignment', this.add({ payment }, 0, Infinity), '');
+    this.enter({ kind: 'assignment', payment: this.add(payment, 0, Infinity), wallUs }, 0);
     const micros = MOVED_MICROS;
     const action = { kind: 'refund', serial, micros, to: to === null ? null : identities.idOf(to) } as const;
-    const name = this.add({ reversal: this.sign(this.termsOf(action, 0)) }, 0, Infinity);
+    const name = this.add(this.sign(this.termsOf(action, 0)), 0, Infinity);
     const billing = treasurers.list.find((one) => one.cluster === cluster)?.billing;
     billing?.accounts.find(({ payer }) => payer.user === account)?.payments.push(payment);
-    if (reason === 'reverseRefund') this.reverse(name, ENTRY_KINDS.indexOf('spending'), RESTRICTION_US);
+    if (reason === 'reverseRefund') this.reverse(name, 'refund', RESTRICTION_US);
     else billing?.refunds.push({ name, from: account, to, micros, wallUs, reference: reason });
   }
 
-  private note(topic: MemoTopic, subject: string, text: string): void {
-    this.enter(memoTerms(topic, subject, this.wallUsAfter(0), text), 0);
+  private handOver(name: string): void {
+    const { identities } = this.world;
+    const memo = { account: identities.idOf(this.next), wallUs: this.wallUsAfter(0) };
+    this.enter({ kind: 'replacement', ...memo, replaced: identities.idOf(this.account) }, 0);
+    this.enter({ kind: 'name', ...memo, name }, 0);
   }
 }
 

@@ -1,7 +1,6 @@
 import { LEDGER_SUBMIT } from '../../../core/economy/ledger.ts';
-import { ENTRY_KINDS, type LedgerDocument, type Reversal } from '../../../core/economy/ledger/documents.ts';
-import { measureTerms, type Action } from '../../../core/economy/ledger/measures.ts';
-import { nameOfDocument } from '../../../core/economy/ledger/records.ts';
+import type { LedgerDocument, EntryTerms, EntryKind } from '../../../core/economy/ledger/documents.ts';
+import type { Action } from '../../../core/economy/ledger/measures.ts';
 import type { Peer } from '../../../core/kernel/peers.ts';
 import { SECOND_US } from '../../../core/kernel/time.ts';
 import { genesisHash } from '../../../core/trust/genesis.ts';
@@ -11,12 +10,10 @@ import type { World } from '../../world/world.ts';
 import { RESTRICTION_US } from '../economy/closures.ts';
 import { signMoney } from '../economy/signed-money.ts';
 import type { OwnedPod } from '../pods/owned-pod.ts';
+import { nameOfDocument } from '../../../core/economy/ledger/names.ts';
 
 /** The time after which the operators have lifted every measure that they ever lift. */
 export const SANCTION_US = 16 * SECOND_US;
-export const ONE_SIGNATURE = ENTRY_KINDS.indexOf('subscription');
-
-const BLANK = { tariff: null, subscription: null, payment: null, spending: null, reversal: null };
 
 /** The times at which the member tries again: during a restriction, and twice after it. */
 const RETRIES = new Map<number, 'read' | 'write'>([
@@ -24,8 +21,6 @@ const RETRIES = new Map<number, 'read' | 'write'>([
   [RESTRICTION_US + 2 * SECOND_US, 'read'],
   [RESTRICTION_US + 4 * SECOND_US, 'write'],
 ]);
-
-type ReversalTerms = Omit<Reversal, 'genesis' | 'signatures'>;
 
 interface Entry {
   readonly name: string;
@@ -120,31 +115,40 @@ export abstract class Measures {
   }
 
   protected liftLater(imposed: Pick<Restriction, 'kind' | 'name' | 'wallUs'>, untilUs: number): Restriction {
-    const lifting = this.reverse(imposed.name, ONE_SIGNATURE, untilUs);
+    const lifting = this.reverse(
+      imposed.name,
+      imposed.kind === 'closure' ? 'subscription' : imposed.kind,
+      untilUs,
+    );
     const restriction = { ...imposed, lifting, liftedWallUs: this.wallUsAfter(untilUs) };
     this.restrictions.push(restriction);
     return restriction;
   }
 
-  protected reverse(entry: string, sort: number, afterUs: number): string {
-    const terms = { entry, sort, subscriber: this.account, wallUs: this.wallUsAfter(afterUs), reason: '' };
-    return this.add({ reversal: this.sign(terms) }, afterUs, Infinity);
+  protected reverse(entry: string, entryKind: EntryKind, afterUs: number): string {
+    const terms = {
+      entry,
+      entryKind,
+      subscriber: this.account,
+      wallUs: this.wallUsAfter(afterUs),
+      reason: '',
+    };
+    return this.add(this.sign({ kind: 'reversal', ...terms }), afterUs, Infinity);
   }
 
-  protected termsOf(action: Action, afterUs: number): ReversalTerms {
-    return measureTerms(this.account, action, this.wallUsAfter(afterUs), this.reason);
+  protected termsOf(action: Action, afterUs: number): EntryTerms {
+    return { ...action, subscriber: this.account, wallUs: this.wallUsAfter(afterUs), reason: this.reason };
   }
 
-  protected enter(terms: ReversalTerms, dueUs: number, signers?: readonly Peer[]): string {
-    return this.add({ reversal: this.sign(terms, signers) }, dueUs);
+  protected enter(terms: EntryTerms, dueUs: number, signers?: readonly Peer[]): string {
+    return this.add(this.sign(terms, signers), dueUs);
   }
 
-  protected sign(terms: ReversalTerms, signers = this.world.operators.everyoneOf(this.cluster)): Reversal {
-    return signMoney(this.world.identities, 'reversal', { genesis: this.genesis, ...terms }, signers);
+  protected sign(terms: EntryTerms, signers = this.world.operators.everyoneOf(this.cluster)): LedgerDocument {
+    return signMoney(this.world.identities, terms.kind, { genesis: this.genesis, ...terms }, signers);
   }
 
-  protected add(part: Partial<LedgerDocument>, dueUs: number, untilUs = SANCTION_US): string {
-    const document = { ...BLANK, ...part };
+  protected add(document: LedgerDocument, dueUs: number, untilUs = SANCTION_US): string {
     const name = nameOfDocument(this.world.identities, document);
     this.entries.push({ name, document, dueUs, untilUs });
     return name;

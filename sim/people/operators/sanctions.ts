@@ -6,7 +6,7 @@ import type { World } from '../../world/world.ts';
 import { RESTRICTION_US } from '../economy/closures.ts';
 import { signMoney } from '../economy/signed-money.ts';
 import type { OwnedPod } from '../pods/owned-pod.ts';
-import { isHost, Measures, ONE_SIGNATURE, SANCTION_US, stores, type Restriction } from './measures.ts';
+import { isHost, Measures, SANCTION_US, stores, type Restriction } from './measures.ts';
 
 export type SanctionKind = 'lockOwners' | 'erasePods' | 'sparePods';
 
@@ -74,7 +74,7 @@ export class Sanction extends Measures {
       prepaidTokens: 0,
     };
     const signers = world.operators.everyoneOf(cluster);
-    const name = this.add({ subscription: signMoney(world.identities, 'subscription', terms, signers) }, 0);
+    const name = this.add(signMoney(world.identities, 'subscription', terms, signers), 0);
     return this.liftLater({ kind: 'closure', name, wallUs: terms.untilWallUs }, untilUs);
   }
 
@@ -85,16 +85,12 @@ export class Sanction extends Measures {
     return notice;
   }
 
-  /** Signs one order with too few keys, and one that claims to need only a single signature. */
+  /** Signs an order with too few keys. */
   private forgeOrders(ground: Restriction): void {
     const dueUs = 4 * SECOND_US;
     const terms = this.termsOf(this.giveNotice(ground, dueUs).order, dueUs);
     const [node] = this.nodes;
     const { operators, threshold } = this.world.operators.genesisOf(node);
-    this.orders.push({
-      name: this.enter({ ...terms, sort: ONE_SIGNATURE }, dueUs, [operators[0]]),
-      after: null,
-    });
     // A vote may lower the threshold.
     const count = this.world.scenario.clusters[node.cluster].governance === undefined ? threshold - 1 : 0;
     this.orders.push({

@@ -1,4 +1,10 @@
-import { MAX_BLOCKS, PURPOSES, useShape } from '../../../core/economy/ledger/documents.ts';
+import {
+  MAX_BLOCKS,
+  PURPOSES,
+  useShape,
+  type EntryKind,
+  type LedgerEntry,
+} from '../../../core/economy/ledger/documents.ts';
 import type {
   LedgerDocument,
   Payment,
@@ -88,6 +94,10 @@ export function writeOf(use: UsageRecord, ids: Pure = cast): DiskEntry {
   return { key: `usage/${use.id}`, record: recordOf({ feature }) };
 }
 
-export function documentOf(one: Partial<LedgerDocument>): LedgerDocument {
-  return { tariff: null, subscription: null, payment: null, spending: null, reversal: null, ...one };
+/** An entry's fields under the name of its kind, e.g. `{ payment }`. */
+export type NamedEntry = { [Kind in EntryKind]?: Omit<LedgerEntry<Kind>, 'kind'> };
+
+export function documentOf(one: NamedEntry): LedgerDocument {
+  const [[kind, fields]] = Object.entries(one);
+  return { ...fields, kind } as LedgerDocument;
 }

@@ -1,15 +1,14 @@
 import { POD_ERASE } from '../../../core/economy/erasure/erasure.ts';
 import { LEDGER_SUBMIT, LEDGER_SUBMITTED } from '../../../core/economy/ledger.ts';
-import type { LedgerDocument, Reversal } from '../../../core/economy/ledger/documents.ts';
-import { measureTerms, type Action } from '../../../core/economy/ledger/measures.ts';
-import { nameOf } from '../../../core/economy/ledger/names.ts';
-import { entryKindOf, nameOfDocument } from '../../../core/economy/ledger/records.ts';
+import type { LedgerDocument, EntryTerms } from '../../../core/economy/ledger/documents.ts';
+import type { Action } from '../../../core/economy/ledger/measures.ts';
+import { nameOfDocument } from '../../../core/economy/ledger/names.ts';
+import { reversalOf } from '../../../core/economy/ledger/records.ts';
 import type { Envelope } from '../../../core/kernel/envelope.ts';
 import { HOUR_US, NEVER_US } from '../../../core/kernel/time.ts';
 import { POD_DELETED, REFUSED } from '../../../core/schema/kinds.ts';
 import { genesisHash } from '../../../core/trust/genesis.ts';
 import { codeOf } from '../../../core/wording/reason.ts';
-import { NO_LEDGER_DOCUMENT } from '../../../live/client/ledger-client.ts';
 import { holdersOf, podCluster, PodOwner, signPolicy } from '../../support/pods.ts';
 import { envelopeOf, Rig, SECOND_US, type RigNode } from '../../support/rig.ts';
 
@@ -74,12 +73,13 @@ export class MeasuredCluster extends Rig {
     return this.tell(at, LEDGER_SUBMIT, { documents: [document] });
   }
 
-  draft(action: Action, signers = OPERATORS, changes: Partial<Reversal> = {}): LedgerDocument {
-    return this.sign(
-      'reversal',
-      { ...measureTerms(this.ann.peer, action, this.wallUs, 'why'), ...changes },
-      signers,
-    );
+  draft(
+    action: Action,
+    signers = OPERATORS,
+    wallUs = this.wallUs,
+    subscriber = this.ann.peer,
+  ): LedgerDocument {
+    return this.sign({ ...action, subscriber, wallUs, reason: 'why' }, signers);
   }
 
   enter(document: LedgerDocument): LedgerDocument {
@@ -92,19 +92,12 @@ export class MeasuredCluster extends Rig {
   }
 
   lift(document: LedgerDocument): void {
-    const terms = {
-      entry: this.nameOf(document),
-      sort: entryKindOf(document),
-      subscriber: this.ann.peer,
-      wallUs: this.wallUs,
-      reason: '',
-    };
-    this.enter(this.sign('reversal', terms, OPERATORS));
+    this.enter(this.sign(reversalOf(this.cast, document, this.wallUs, ''), OPERATORS));
   }
 
   subscribe(untilWallUs = NEVER_US): LedgerDocument {
     const terms = { subscriber: this.ann.peer, fromWallUs: this.wallUs, untilWallUs, prepaidTokens: 0 };
-    return this.enter(this.sign('subscription', terms, OPERATORS));
+    return this.enter(this.sign({ kind: 'subscription', ...terms }, OPERATORS));
   }
 
   close(): LedgerDocument {
@@ -113,11 +106,9 @@ export class MeasuredCluster extends Rig {
 
   /** Gives a notice that is backdated by 60 days, and returns the terms of its order. */
   giveNotice(ground: LedgerDocument): Extract<Action, { kind: 'order' }> {
-    const pod = ground.subscription === null ? 1 : null;
+    const pod = ground.kind === 'subscription' ? null : 1;
     const notice = this.enter(
-      this.draft({ kind: 'notice', ground: this.nameOf(ground), pod }, OPERATORS, {
-        wallUs: this.wallUs - 60 * DAY_US,
-      }),
+      this.draft({ kind: 'notice', ground: this.nameOf(ground), pod }, OPERATORS, this.wallUs - 60 * DAY_US),
     );
     return { kind: 'order', notice: this.nameOf(notice), pod, overridesHold: false, overridesLock: false };
   }
@@ -133,17 +124,13 @@ export class MeasuredCluster extends Rig {
     return nameOfDocument(this.cast, document);
   }
 
-  private sign(
-    sort: 'reversal' | 'subscription',
-    fields: object,
-    signers: readonly string[],
-  ): LedgerDocument {
+  private sign(fields: EntryTerms, signers: readonly string[]): LedgerDocument {
     const terms = { genesis: genesisHash(this.cast, this.node('front').config.genesis), ...fields };
-    const hash = nameOf(this.cast, sort, terms as never);
+    const hash = this.nameOf({ ...terms, signatures: [] });
     const signatures = signers.map((name) => ({
       operator: this.peer(name),
       signature: this.cast.sign(this.peer(name), hash),
     }));
-    return { ...NO_LEDGER_DOCUMENT, [sort]: { ...terms, signatures } };
+    return { ...terms, signatures };
   }
 }

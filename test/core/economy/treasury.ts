@@ -8,11 +8,11 @@ import {
   type LedgerSubmitted,
 } from '../../../core/economy/ledger.ts';
 import { LEDGER_GOSSIP } from '../../../core/economy/ledger/gossip.ts';
-import { nameOfDocument } from '../../../core/economy/ledger/records.ts';
 import { genesisHash } from '../../../core/trust/genesis.ts';
 import { envelopeOf, type Rig } from '../../support/rig.ts';
-import { documentOf } from './fixtures.ts';
+import { documentOf, type NamedEntry } from './fixtures.ts';
 import { inEnglish } from '../../support/reasons.ts';
+import { nameOfDocument } from '../../../core/economy/ledger/names.ts';
 
 /** Last request number. It is shared so that no sender reuses a number. */
 let sent = 1_000;
@@ -32,18 +32,17 @@ export class Treasury {
   }
 
   /** Signs a document as the operators with the given numbers. */
-  sign(one: Partial<LedgerDocument>, ...by: number[]): LedgerDocument {
+  sign(one: NamedEntry, ...by: number[]): LedgerDocument {
     const { cast } = this.rig;
-    const [sort, terms] = Object.entries(one)[0] as ['payment', NonNullable<LedgerDocument['payment']>];
     const founding = this.rig.node(this.node).given.genesis;
     const genesis = genesisHash(cast, founding);
-    const document = documentOf({ [sort]: { ...terms, genesis, signatures: [] } });
+    const document = { ...documentOf(one), genesis };
     const name = nameOfDocument(cast, document);
     const signatures = by.map((number) => {
       const operator = this.rig.peer(`operator ${number} of ${founding.cluster}`);
       return { operator, signature: cast.sign(operator, name) };
     });
-    return documentOf({ [sort]: { ...document[sort]!, signatures } });
+    return { ...document, signatures };
   }
 
   /** Submits documents. Returns an error or '' for each, or null if the node has not replied yet. */

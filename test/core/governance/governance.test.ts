@@ -1,6 +1,5 @@
 import { expect } from 'chai';
 import { tariffAt } from '../../../core/economy/ledger/accounts.ts';
-import { nameOfDocument } from '../../../core/economy/ledger/records.ts';
 import { openDocumentsOf } from '../../../core/governance/log/archive.ts';
 import type { Change, ChangeName } from '../../../core/governance/documents/changes.ts';
 import { PASSED, REJECTED, type Decision } from '../../../core/governance/documents/documents.ts';
@@ -15,6 +14,7 @@ import { SECOND_US } from '../../support/rig.ts';
 import { tariffOf } from '../economy/fixtures.ts';
 import { Treasury } from '../economy/treasury.ts';
 import { Assembly, change, QUICK } from './assembly.ts';
+import { nameOfDocument } from '../../../core/economy/ledger/names.ts';
 
 /** Returns a conflicting first entry, precommitted by `count` validators in `round`. */
 function makeRival(

@@ -16,6 +16,7 @@ function tagsOf(shape: Shape): string[] {
     case 'list':
       return [shape.tag, ...tagsOf(shape.item)];
     case 'record':
+    case 'variant':
       return [shape.tag, ...shape.shapes.flatMap(tagsOf)];
     case 'table':
       return [shape.tag, ...tagsOf(shape.key), ...tagsOf(shape.value)];

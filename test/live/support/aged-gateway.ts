@@ -12,8 +12,8 @@ import {
   type LedgerDocument,
   type UsageRecord,
 } from '../../../core/economy/ledger/documents.ts';
-import { nameOf } from '../../../core/economy/ledger/names.ts';
-import { collectRecords, nameOfDocument } from '../../../core/economy/ledger/records.ts';
+import { nameOf, nameOfDocument } from '../../../core/economy/ledger/names.ts';
+import { collectRecords } from '../../../core/economy/ledger/records.ts';
 import { writeDocument } from '../../../core/kernel/document-codec.ts';
 import type { Shape } from '../../../core/kernel/shape.ts';
 import { recordOf, type DiskWrite } from '../../../core/schema/disk-records.ts';

@@ -14,6 +14,7 @@ import { indexOfLedger, signatureOf, indexOfWrittenLedger } from '../support/led
 import { SECOND_US, LATE_US, ownPeerOf } from '../../support/node-conditions.ts';
 import { HOUR_US } from '../../support/constants.ts';
 import { codeOf, explain } from '../../../../core/wording/reason.ts';
+import type { Peer } from '../../../../core/kernel/peers.ts';
 
 /** Operators submit documents to a node, which replies with an error for each invalid one. */
 const LEDGER_SUBMIT = kindOf('REQUEST', 11);
@@ -24,10 +25,9 @@ const BUSY: readonly ReturnType<typeof codeOf>[] = ['ledger-full', 'disk-busy', 
 /** The spending purposes that may be paid abroad. The next constant is the purpose of a rebate to a subscriber. */
 const MAY_LEAVE: readonly number[] = [0, 1];
 const REBATE = 4;
-/** The kinds of entry that a reversal can name. */
-const TARIFF = 0;
-const SUBSCRIPTION = 1;
-const PAYMENT = 2;
+
+/** The kinds of entry that need the admission threshold of signatures, as do their reversals. */
+const NEED_THRESHOLD = ['tariff', 'spending', 'refund', 'notice', 'order'];
 
 /** The expected result for a document: '' if valid, the reason if invalid, or null if either result is acceptable. */
 type Expected = string | null;
@@ -53,13 +53,11 @@ export class LedgerDocumentValidationCheck extends InternalCheck {
     const locked = lockedTariffsOf(world, machine);
     const tariffs = this.accounts.tariffsOf(world, machine).filter(({ tariff }) => !locked.includes(tariff));
     const expected = documents.map((document) => {
-      if (Object.values(document).filter((one) => one !== null).length !== 1)
-        return 'it does not state exactly one thing';
       // Resubmitting a stored document succeeds.
       if (findHeld(machine, document) !== undefined) return '';
       const error = check(world, machine, document, tariffs);
-      const { tariff } = document;
-      if (error === '' && tariff !== null) tariffs.push({ tariff, fromWallUs: tariff.fromWallUs });
+      if (error === '' && document.kind === 'tariff')
+        tariffs.push({ tariff: document, fromWallUs: document.fromWallUs });
       return error;
     });
     this.submitted.set(keyOf(envelope), { documents, expected });
@@ -76,7 +74,7 @@ export class LedgerDocumentValidationCheck extends InternalCheck {
     reported.documents.forEach((document, i) => {
       const sent = errors[i];
       const expected = reported.expected[i];
-      const what = Object.entries(document).find(([, one]) => one !== null)?.[0] ?? 'blank document';
+      const what = document.kind;
       this.checked++;
       if (sent === '') {
         if (expected !== '' && expected !== null)
@@ -111,15 +109,15 @@ function findHeld(machine: Machine, document: LedgerDocument): string | undefine
 function check(
   world: World,
   machine: Machine,
-  { tariff, subscription, payment, spending, reversal }: LedgerDocument,
+  document: LedgerDocument,
   tariffs: readonly EffectiveTariff[],
 ): Expected {
-  const { signatures, genesis } = (tariff ?? subscription ?? payment ?? spending ?? reversal)!;
+  const { kind, signatures, genesis } = document;
   const founding = world.operators.genesisOf(machine);
   const treasurer = world.treasurers.list.find(({ cluster }) => cluster === machine.cluster);
   if (treasurer !== undefined && genesis !== treasurer.genesis) return 'it belongs to another cluster';
-  if ((subscription?.subscriber ?? 0) < 0) return 'its subscriber is a device';
-  if (subscription !== null && subscription.untilWallUs <= subscription.fromWallUs)
+  if (kind === 'subscription' && document.subscriber < 0) return 'its subscriber is a device';
+  if (kind === 'subscription' && document.untilWallUs <= document.fromWallUs)
     return 'it ends before it begins';
   // Under governance, the set of operators may have changed, and a tariff needs a vote.
   const isDecided = world.scenario.clusters[machine.cluster].governance !== undefined;
@@ -130,29 +128,33 @@ function check(
   );
   const threshold = Math.min(founding.threshold, machine.node.config.genesis.threshold);
   const isEntry =
-    payment !== null ||
-    reversal?.sort === PAYMENT ||
-    reversal?.sort === SUBSCRIPTION ||
-    subscription !== null ||
-    (isDecided && tariff !== null);
+    !NEED_THRESHOLD.includes(kind === 'reversal' ? document.entryKind : kind) ||
+    (isDecided && kind === 'tariff');
   if (signers.size < (isEntry ? 1 : threshold)) return 'too few operators have signed it';
   // These documents are valid only while their block or closure stands.
-  if (/^(notice|order) /.test(reversal?.entry ?? '')) return null;
+  if (kind === 'notice' || kind === 'order') return null;
   // Of two drafts that spend the same credit, a node that has one refuses the other.
-  const serial = Number(/^refund (\d+) /.exec(reversal?.entry ?? '')?.[1] ?? Infinity);
-  const account = ownPeerOf(world, machine, reversal?.subscriber ?? machine.peer);
-  if (serial < (indexOfLedger(machine)?.refunds.filter(({ from }) => from === account).length ?? 0))
+  if (kind === 'refund' && document.serial < countRefunds(world, machine, document.subscriber))
     return 'the account has had another refund since it was drafted';
-  if (reversal?.sort === TARIFF && indexOfLedger(machine)?.tariffs.has(reversal.entry) !== true)
+  if (
+    kind === 'reversal' &&
+    document.entryKind === 'tariff' &&
+    indexOfLedger(machine)?.tariffs.has(document.entry) !== true
+  )
     return 'it names no known tariff';
-  const error = spending === null ? '' : checkSpending(spending);
-  if (error !== '' || tariff === null) return error !== '' || !isDecided ? error : null;
-  const rule = findBrokenRule(tariff, tariffs, machine.node.config.parameters);
+  const error = kind === 'spending' ? checkSpending(document) : '';
+  if (kind !== 'tariff') return error !== '' || !isDecided ? error : null;
+  const rule = findBrokenRule(document, tariffs, machine.node.config.parameters);
   if (rule !== null) return rule;
   const { wallUs } = world.stepper.clockOf(machine);
-  const lastWallUs = tariff.fromWallUs - tariff.noticeUs + (tariffs.length === 0 ? HOUR_US : 0);
+  const lastWallUs = document.fromWallUs - document.noticeUs + (tariffs.length === 0 ? HOUR_US : 0);
   if (isDecided || Math.abs(wallUs - lastWallUs) < SECOND_US) return null;
   return wallUs > lastWallUs ? 'it was announced too late' : '';
+}
+
+function countRefunds(world: World, machine: Machine, subscriber: Peer): number {
+  const account = ownPeerOf(world, machine, subscriber);
+  return indexOfLedger(machine)?.refunds.filter(({ from }) => from === account).length ?? 0;
 }
 
 function checkSpending({ purpose, subscriber, isImport }: Spending): string {

@@ -57,17 +57,18 @@ export class LedgerVisibilityCheck extends Guarantee {
     if (documents.length >= due) return;
     // A gateway opens an account from a voucher only once it has heard that the write has completed.
     const isBehind = (machine.inbox?.size ?? 0) > 0;
-    const opening = [...writtenBy(machine)!.ledger].flatMap(([key, { subscription }]) =>
-      subscription?.redemption && (isBehind || !machine.disk.records.has(`ledger/${key}`)) ? key : [],
+    const opening = [...writtenBy(machine)!.ledger].flatMap(([key, entry]) =>
+      entry.kind === 'subscription' &&
+      entry.redemption &&
+      (isBehind || !machine.disk.records.has(`ledger/${key}`))
+        ? key
+        : [],
     );
     if (documents.length < due - countNames(opening, after, next))
       this.violate(world, `${name} omits ${due - documents.length} documents from a ledger page`);
   }
 }
 
-function isOpenTo(
-  { tariff, subscription, payment, spending, reversal }: LedgerDocument,
-  reader: Peer,
-): boolean {
-  return tariff !== null || (subscription ?? payment ?? spending ?? reversal)?.subscriber === reader;
+function isOpenTo(document: LedgerDocument, reader: Peer): boolean {
+  return document.kind === 'tariff' || ('subscriber' in document && document.subscriber === reader);
 }

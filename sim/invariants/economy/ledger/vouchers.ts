@@ -57,9 +57,9 @@ export class VoucherCheck extends Guarantee {
     if (error === '' && !entries.some((entry) => machine.disk.records.has(`ledger/${entry}`)))
       this.violate(world, `${name} confirms an account that is not on its disk`);
     const isBarred = [...(writtenBy(machine)?.ledger ?? [])].some(
-      ([entry, { reversal, subscription }]) =>
-        (reversal?.entry === `withdrawal ${nonce}` ||
-          (entries.includes(entry) && !subscription?.redemption)) &&
+      ([entry, document]) =>
+        ((document.kind === 'withdrawal' && document.nonce === nonce) ||
+          (entries.includes(entry) && !(document.kind === 'subscription' && document.redemption))) &&
         machine.disk.records.has(`ledger/${entry}`),
     );
     if (!isBarred) this.eligible.add(subscriber);
@@ -79,8 +79,8 @@ export class VoucherCheck extends Guarantee {
     const index = indexOfWrittenLedger(machine);
     for (const [subscriber, { nonce, untilWallUs }] of this.holders)
       for (const name of index?.bySubscriber.get(ownPeerOf(world, machine, subscriber)) ?? []) {
-        const { subscription } = writtenBy(machine)!.ledger.get(name)!;
-        if (!subscription?.redemption) continue;
+        const subscription = writtenBy(machine)!.ledger.get(name)!;
+        if (subscription.kind !== 'subscription' || !subscription.redemption) continue;
         this.begun.add(nonce);
         if (!machine.disk.records.has(`ledger/${name}`)) continue;
         const { fromWallUs } = subscription;

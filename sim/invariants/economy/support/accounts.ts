@@ -86,13 +86,13 @@ export function debtOf(
 ): number {
   const entries = entriesInForce(machine, subscriber);
   const subscriptions = entries
-    .flatMap(({ subscription }) => subscription ?? [])
+    .flatMap((one) => (one.kind === 'subscription' ? one : []))
     .sort((left, right) => left.fromWallUs - right.fromWallUs);
   const charges = chargesOf(machine.node.config.parameters, tariffs, subscriptions, uses, dueWallUs).filter(
     ({ fromWallUs }) => fromWallUs <= arisenWallUs,
   );
   const credits = entries
-    .flatMap(({ payment, spending }) => payment ?? spending ?? [])
+    .flatMap((one) => (one.kind === 'subscription' ? [] : one))
     .filter(({ wallUs }) => wallUs <= paidWallUs);
   return (
     charges.reduce((sum, one) => sum + microsOf(one), 0) -

@@ -1,4 +1,9 @@
-import type { LedgerDocument, Subscription, Tariff } from '../../../../core/economy/ledger/documents.ts';
+import {
+  type LedgerDocument,
+  type Subscription,
+  type Tariff,
+  type LedgerEntry,
+} from '../../../../core/economy/ledger/documents.ts';
 import type { Peer } from '../../../../core/kernel/peers.ts';
 import type { Machine } from '../../../world/machine.ts';
 import { flatMap } from '../../support/lists.ts';
@@ -24,8 +29,8 @@ export interface LedgerIndex {
 interface IndexedRefund {
   readonly name: string;
   readonly from: Peer;
-  /** The id of the account that gets the credit, or `cash`. */
-  readonly to: string;
+  /** The id of the account that gets the credit, or null. */
+  readonly to: string | null;
   readonly micros: number;
   readonly wallUs: number;
 }
@@ -35,9 +40,6 @@ interface Reading extends LedgerIndex {
   /** A map iterator that is never exhausted, so it also yields documents that are added later. */
   readonly unread: Iterator<[string, LedgerDocument]>;
 }
-
-/** The kind of entry that the reversal of a refund names. */
-const SPENDING = 3;
 
 const readings = new WeakMap<object, Reading>();
 
@@ -82,21 +84,17 @@ function addDocument(
   document: LedgerDocument,
   name: string,
 ): void {
-  const { tariff, subscription, payment, spending, reversal } = document;
-  const subscriber = (subscription ?? payment ?? spending ?? reversal)?.subscriber ?? null;
+  const subscriber = 'subscriber' in document ? document.subscriber : null;
   if (subscriber !== null) append(bySubscriber, subscriber, name);
-  if (reversal) reversed.add(`${reversal.entry} ${reversal.sort} ${reversal.subscriber}`);
-  if (reversal?.entry.startsWith('refund ')) {
-    const [, , micros, to] = reversal.entry.split(' ');
-    refunds.push({ name, from: subscriber!, to, micros: Number(micros), wallUs: reversal.wallUs });
-  }
+  if (document.kind === 'reversal') reversed.add(`${document.entry} ${document.entryKind} ${subscriber}`);
+  if (document.kind === 'refund') refunds.push({ ...document, name, from: document.subscriber });
   append(buckets, bucketOf(name), name);
   names.set(signatureOf(document), name);
-  if (tariff !== null) tariffs.set(name, tariff);
-  if (subscription === null) return;
-  const all = [...(subscriptions.get(subscription.subscriber) ?? []), subscription];
+  if (document.kind === 'tariff') tariffs.set(name, document);
+  if (document.kind !== 'subscription') return;
+  const all = [...(subscriptions.get(document.subscriber) ?? []), document];
   subscriptions.set(
-    subscription.subscriber,
+    document.subscriber,
     all.sort((left, right) => left.fromWallUs - right.fromWallUs),
   );
 }
@@ -129,14 +127,8 @@ export function countNames(names: Iterable<string>, after: string, last: string 
   return count;
 }
 
-export function signatureOf({
-  tariff,
-  subscription,
-  payment,
-  spending,
-  reversal,
-}: LedgerDocument): string | undefined {
-  return (tariff ?? subscription ?? payment ?? spending ?? reversal)!.signatures[0]?.signature;
+export function signatureOf({ signatures }: LedgerDocument): string | undefined {
+  return signatures[0]?.signature;
 }
 
 /** Returns the credit that refunds and transfers have taken from an account up to a date, less what they have brought it. */
@@ -144,7 +136,7 @@ export function refundedOf(machine: Machine, subscriber: Peer, untilWallUs: numb
   const { refunds, reversed } = indexOfLedger(machine)!;
   const id = machine.node.pure.idOf(subscriber);
   return refunds
-    .filter(({ name, from, wallUs }) => wallUs <= untilWallUs && !reversed.has(`${name} ${SPENDING} ${from}`))
+    .filter(({ name, from, wallUs }) => wallUs <= untilWallUs && !reversed.has(`${name} refund ${from}`))
     .reduce(
       (sum, { from, to, micros }) => sum + (from === subscriber ? micros : 0) - (to === id ? micros : 0),
       0,
@@ -152,16 +144,17 @@ export function refundedOf(machine: Machine, subscriber: Peer, untilWallUs: numb
 }
 
 /** Returns a node's subscriptions, payments and spending that no reversal cancels, optionally for one subscriber. */
-export function entriesInForce(machine: Machine, subscriber?: Peer): LedgerDocument[] {
+export function entriesInForce(
+  machine: Machine,
+  subscriber?: Peer,
+): LedgerEntry<'subscription' | 'payment' | 'spending'>[] {
   const { documents } = machine.node.features.ledger!;
   const { bySubscriber, reversed } = indexOf(documents)!;
   const names = subscriber === undefined ? [...documents.keys()] : (bySubscriber.get(subscriber) ?? []);
   return flatMap(names, (name) => {
     const document = documents.get(name)!;
-    const fields = [null, document.subscription, document.payment, document.spending];
-    const kind = fields.findIndex((one) => one !== null);
-    return kind < 0 || (reversed.size > 0 && reversed.has(`${name} ${kind} ${fields[kind]!.subscriber}`))
-      ? []
-      : document;
+    const { kind } = document;
+    if (kind !== 'subscription' && kind !== 'payment' && kind !== 'spending') return [];
+    return reversed.size > 0 && reversed.has(`${name} ${kind} ${document.subscriber}`) ? [] : document;
   });
 }

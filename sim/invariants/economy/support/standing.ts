@@ -8,8 +8,6 @@ import { ownPeerOf } from '../../support/node-conditions.ts';
 import { writtenBy } from '../../support/written-records.ts';
 import { indexOfWrittenLedger } from './ledger-index.ts';
 
-const SUBSCRIPTION = 1;
-
 /** Returns the state of an account by the node's clock, from the latest subscription that has begun and is not reversed. */
 export function accountStateAt(world: World, machine: Machine, person: Peer): 'none' | 'open' | 'closed' {
   const { wallUs } = world.stepper.clockOf(machine);
@@ -20,7 +18,7 @@ export function accountStateAt(world: World, machine: Machine, person: Peer): 'n
     ?.findLast(
       ({ fromWallUs, signatures }) =>
         fromWallUs <= wallUs &&
-        !index.reversed.has(`${index.names.get(signatures[0]?.signature)} ${SUBSCRIPTION} ${own}`),
+        !index.reversed.has(`${index.names.get(signatures[0]?.signature)} subscription ${own}`),
     );
   if (last === undefined) return 'none';
   return wallUs < last.untilWallUs ? 'open' : 'closed';

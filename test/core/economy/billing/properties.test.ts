@@ -9,7 +9,6 @@ import {
 } from '../../../../core/economy/ledger/documents.ts';
 import {
   collectRecords,
-  nameOfDocument,
   tokensOf,
   withDocuments,
   type Records,
@@ -29,6 +28,7 @@ import {
   useOf,
 } from '../fixtures.ts';
 import { itProperty } from '../../../support/property.ts';
+import { nameOfDocument } from '../../../../core/economy/ledger/names.ts';
 
 /** The generated usage covers two subscribers and the first ninety days of 2026. */
 const START_US = at('2026-01-01');

@@ -1,10 +1,11 @@
 import { expect } from 'chai';
 import type { LedgerDocument } from '../../../../core/economy/ledger/documents.ts';
-import { nameOfDocument, subscriberOf } from '../../../../core/economy/ledger/records.ts';
+import { subscriberOf } from '../../../../core/economy/ledger/records.ts';
 import { MAX_PER_MESSAGE } from '../../../../core/economy/ledger/state.ts';
 import { Rig } from '../../../support/rig.ts';
 import { paymentOf } from '../fixtures.ts';
 import { Treasury } from '../treasury.ts';
+import { nameOfDocument } from '../../../../core/economy/ledger/names.ts';
 
 describe('pages of a large ledger', () => {
   let treasury: Treasury;

@@ -3,18 +3,14 @@ import fc from 'fast-check';
 import { recordsOf } from '../../../../core/economy/ledger/accounts.ts';
 import { deriveBooks, reversedTransactions } from '../../../../core/economy/billing/bookkeeping.ts';
 import type { LedgerDocument, Reversal } from '../../../../core/economy/ledger/documents.ts';
-import {
-  collectRecords,
-  nameOfDocument,
-  entryKindOf,
-  subscriberOf,
-} from '../../../../core/economy/ledger/records.ts';
+import { collectRecords, subscriberOf } from '../../../../core/economy/ledger/records.ts';
 import { HOUR_US, NEVER_US } from '../../../../core/kernel/time.ts';
 import { DEFAULT_PARAMETERS } from '../../../../core/schema/parameters.ts';
 import { Rig, SECOND_US } from '../../../support/rig.ts';
 import { documentOf, paymentOf, spendingOf, subscriptionOf, tariffOf } from '../fixtures.ts';
 import { Treasury } from '../treasury.ts';
 import { testSeed } from '../../../support/seeds.ts';
+import { nameOfDocument } from '../../../../core/economy/ledger/names.ts';
 
 const MONTH_US = 30 * 24 * HOUR_US;
 
@@ -38,7 +34,7 @@ function reversalOf(
 ): LedgerDocument {
   const about = {
     entry: nameOfDocument(treasury.rig.cast, entry),
-    sort: entryKindOf(entry),
+    entryKind: entry.kind,
     subscriber: subscriberOf(entry),
   };
   const reversal = { ...about, genesis: '', wallUs: treasury.wallUs, reason: '', signatures: [], ...changes };
@@ -97,7 +93,7 @@ describe('the reversal of a ledger entry', () => {
       treasury.bring([reversalOf(treasury, spending, [1]), reversalOf(treasury, payment, [])]),
     ).to.deep.equal(Array(2).fill('too few operators have signed it'));
     const misstated = [
-      reversalOf(treasury, spending, [1], { sort: entryKindOf(payment) }),
+      reversalOf(treasury, spending, [1], { entryKind: payment.kind }),
       reversalOf(treasury, payment, [1], { subscriber: null }),
     ];
     expect(treasury.bring(misstated)).to.deep.equal(['', '']);

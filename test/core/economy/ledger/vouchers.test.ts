@@ -2,7 +2,6 @@ import { expect } from 'chai';
 import fc from 'fast-check';
 import { recordsOf } from '../../../../core/economy/ledger/accounts.ts';
 import type { Subscription, Voucher } from '../../../../core/economy/ledger/documents.ts';
-import { memoTerms } from '../../../../core/economy/ledger/memos.ts';
 import { nameOf } from '../../../../core/economy/ledger/names.ts';
 import { REDEEM, REDEEMED, type Redeemed } from '../../../../core/economy/ledger/vouchers.ts';
 import { DISK_FULL } from '../../../../core/schema/disk-conditions.ts';
@@ -99,8 +98,8 @@ describe('a voucher', () => {
     const rig = open();
     const voucher = sign(rig);
     const treasury = new Treasury(rig, 'n2');
-    const reversal = { ...memoTerms('withdrawal', voucher.nonce, 1), genesis: '', signatures: [] };
-    expect(treasury.bring([treasury.sign({ reversal }, 1)])).to.deep.equal(['']);
+    const withdrawal = { nonce: voucher.nonce, wallUs: 1, genesis: '', signatures: [] };
+    expect(treasury.bring([treasury.sign({ withdrawal }, 1)])).to.deep.equal(['']);
     rig.advance(2 * SECOND_US);
     restart(rig, 'n1');
     expect(redeem(rig, voucher, ANN)).to.equal('voucher-withdrawn');

@@ -1,9 +1,10 @@
 import { expect } from 'chai';
-import type {
-  LedgerDocument,
-  Spending,
-  Tariff,
-  UsageRecord,
+import {
+  type LedgerDocument,
+  type Spending,
+  type Tariff,
+  type UsageRecord,
+  entriesOf,
 } from '../../../../core/economy/ledger/documents.ts';
 import {
   LEDGER_QUERY,
@@ -37,6 +38,7 @@ import { testEnvelope, type TestEnvelope } from '../../../support/test-envelope.
 import { load, TOWN } from '../../support/scenario-text.ts';
 import { sent } from '../stage.ts';
 import { because } from '../../../../core/wording/reason.ts';
+import { documentOf, type NamedEntry } from '../../../core/economy/fixtures.ts';
 
 const SCENARIO = `
 scenario: money
@@ -81,15 +83,14 @@ describe('ledger invariants', () => {
 
   it('ledger-validation detects a document that is wrongly accepted, wrongly rejected or not persisted', () => {
     const documents = [...ledgerOf(first).documents.values()];
-    const tariff = documents.find((one) => one.tariff !== null)!.tariff!;
-    const nothing = { tariff: null, subscription: null, payment: null, spending: null, reversal: null };
+    const [tariff] = entriesOf(documents, 'tariff');
     let n = 0;
-    const bring = (document: Partial<LedgerDocument>, error: string): Invariant => {
+    const bring = (document: NamedEntry, error: string): Invariant => {
       const invariant = new LedgerDocumentValidationCheck(new Lineage());
       const fields = { origin: 99, n: ++n, from: 99, to: first.peer };
       const say = (kind: number, body: object, way: object): TestEnvelope =>
         testEnvelope(fields, { kind, body }, way);
-      invariant.onHandled(world, say(LEDGER_SUBMIT, { documents: [{ ...nothing, ...document }] }, {}));
+      invariant.onHandled(world, say(LEDGER_SUBMIT, { documents: [documentOf(document)] }, {}));
       invariant.onSent(world, say(LEDGER_SUBMITTED, { faults: [error] }, { from: first.peer, to: 99 }));
       return invariant;
     };
@@ -114,7 +115,7 @@ describe('ledger invariants', () => {
       const invariant = bring(later(changes), '');
       expect(invariant.breaches.map(({ what }) => what).join()).to.match(why);
     }
-    const spending = documents.find((one) => one.spending !== null)!.spending!;
+    const [spending] = entriesOf(documents, 'spending');
     const signatures = [
       { ...spending.signatures[0]!, signature: 'x' },
       { ...spending.signatures[1]!, signature: 'y' },
@@ -129,7 +130,9 @@ describe('ledger invariants', () => {
     const request = world.users.requests[0]!;
     const { user } = request;
     const all = [...ledgerOf(first).documents.values()];
-    const own = all.filter((one) => one.tariff !== null || one.subscription?.subscriber === user);
+    const own = all.filter(
+      (one) => one.kind === 'tariff' || (one.kind === 'subscription' && one.subscriber === user),
+    );
     const show = (reader: number, documents: LedgerDocument[]): Invariant => {
       const invariant = new LedgerVisibilityCheck(new Lineage());
       invariant.onHandled(world, sent(request, { kind: LEDGER_QUERY, to: first.peer, body: { after: '' } }));
