@@ -3,6 +3,7 @@
 import { dirname, relative, resolve, sep } from 'node:path';
 import tseslint from 'typescript-eslint';
 import { noNodeMemory } from './test/tidy/node-memory.mjs';
+import { noOldReleases } from './test/tidy/old-releases.mjs';
 
 /** Globals that are nondeterministic, or that differ between JavaScript engines. */
 const NONDETERMINISTIC_GLOBALS = [
@@ -161,17 +162,29 @@ const LAYERS = {
 
 /** The paths that each folder may import. The first key that matches a file applies. */
 const ALLOWED = {
-  'core/': ['core/'],
+  'core/': ['core/', 'migrations/records/'],
+  'migrations/records/': ['core/', 'migrations/records/'],
+  'migrations/results/': ['core/', 'formats/', 'sim/', 'viz/', 'migrations/results/'],
+  'migrations/studies/': ['core/', 'formats/', 'sim/', 'viz/', 'migrations/results/'],
+  'migrations/nodes/': ['core/', 'formats/', 'live/', 'migrations/nodes/'],
   'formats/': ['core/', 'formats/'],
-  'sim/': ['core/', 'formats/', 'sim/'],
+  'sim/': ['core/', 'formats/', 'sim/', 'migrations/results/'],
   // The dashboard reads recorded runs, and never the state of a node.
-  'viz/': ['core/kernel/', 'core/wording/', 'formats/', 'sim/', 'viz/'],
-  'live/pilot/': ['core/', 'formats/', 'sim/', 'viz/', 'live/'],
+  'viz/': ['core/kernel/', 'core/wording/', 'formats/', 'sim/', 'viz/', 'migrations/results/'],
+  'library/': ['core/', 'formats/', 'sim/', 'viz/', 'library/'],
+  'live/pilot/': ['core/', 'formats/', 'sim/', 'viz/', 'live/', 'migrations/nodes/'],
   'live/recording/': ['core/', 'formats/', 'sim/', 'viz/', 'live/'],
   'live/conform/': ['core/', 'formats/', 'sim/', 'live/'],
-  'live/portability/': ['core/', 'formats/', 'live/base/', 'live/client/', 'live/portability/'],
-  'live/': ['core/', 'formats/', 'live/'],
-  'cli/': ['core/', 'formats/', 'sim/', 'viz/', 'live/', 'cli/'],
+  'live/portability/': [
+    'core/',
+    'formats/',
+    'live/base/',
+    'live/client/',
+    'live/portability/',
+    'migrations/nodes/contents.ts',
+  ],
+  'live/': ['core/', 'formats/', 'live/', 'migrations/nodes/'],
+  'cli/': ['core/', 'formats/', 'sim/', 'viz/', 'live/', 'cli/', 'migrations/studies/'],
 };
 
 /** The code that invariants may call. An invariant that called the code under test would repeat its mistakes. */
@@ -185,6 +198,8 @@ const INVARIANTS_MAY_CALL = [
   'sim/base/contents.ts',
   'core/kernel/check.ts',
   'core/kernel/payload.ts',
+  'core/kernel/shape.ts',
+  'migrations/results/checks.ts',
 ];
 
 /** Returns the reason why one file may not import another, or null. Both paths are relative to this folder. */
@@ -271,12 +286,18 @@ export default tseslint.config(
     rules: { 'layers/no-restricted-imports': 'error' },
   },
   {
+    files: ['index.ts', '{core,formats,sim,viz,library,live,cli}/**/*.ts'],
+    ignores: ['core/node/version.ts'],
+    plugins: { releases: { rules: { 'no-old-releases': noOldReleases } } },
+    rules: { 'releases/no-old-releases': 'error' },
+  },
+  {
     files: ['sim/**/*.ts'],
     plugins: { guarantees: { rules: { 'no-node-memory': noNodeMemory } } },
     rules: { 'guarantees/no-node-memory': 'error' },
   },
   {
-    files: ['core/**/*.ts'],
+    files: ['core/**/*.ts', 'migrations/records/**/*.ts'],
     rules: {
       ...deterministic,
       ...forbidPackages({ regex: '^[^.]', message: 'The core may not import packages.' }),

@@ -67,12 +67,12 @@ async function transfer(sizeMiB: number): Promise<Transfer> {
         model,
         '--name',
         'my/big',
-        '--dir',
+        '--federation',
         folder,
         '--node',
         receiver!.name,
       );
-      const pull = await runModel('pull', 'my/big', '--dir', folder, '--node', puller!.name);
+      const pull = await runModel('pull', 'my/big', '--federation', folder, '--node', puller!.name);
       await waitUntilLoaded(puller!.url);
       const peakMiB = {
         publisher: publish.peakMiB,

@@ -4,7 +4,7 @@
  */
 import { spawnSync } from 'node:child_process';
 import { mkdirSync, rmSync, writeFileSync } from 'node:fs';
-import { isFresh, recordSources } from '../live/base/fresh-build.ts';
+import { isFresh, recordSources } from './fresh-build.ts';
 
 const dist = new URL('../dist/', import.meta.url);
 /** The checkout runs no script before `npm pack`, so this file keeps a build without declarations out of the package. */

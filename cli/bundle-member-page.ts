@@ -11,7 +11,7 @@ const PAGE = join(ROOT, 'live/member');
 /** The modules that each file of platform/ replaces. */
 const REPLACED: Readonly<Record<string, readonly string[]>> = {
   'crypto.ts': ['node:crypto'],
-  'files.ts': ['node:fs', 'node:path', 'durable-file.ts', 'file-lock.ts'],
+  'files.ts': ['node:fs', 'node:path', 'durable-file.ts', 'lock.ts'],
   'globals.ts': ['node:buffer'],
   'sockets.ts': ['node:http', 'node:https', 'node:net', 'node:tls', 'node:stream', 'node:events', 'undici'],
 };

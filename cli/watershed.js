@@ -25,7 +25,7 @@ if (!existsSync(built)) {
   }
 } else if (isCheckout) {
   const dist = new URL('../dist/', import.meta.url);
-  const { isFresh } = await import(new URL('live/base/fresh-build.js', dist).href);
+  const { isFresh } = await import(new URL('cli/fresh-build.js', dist).href);
   if (!isFresh(dist))
     console.error('note: the build is older than the source; update it with `npm run build`');
 }

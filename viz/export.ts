@@ -11,6 +11,7 @@ import { ViewError } from './data/view.ts';
 import type { Comparison } from './data/comparison.ts';
 import { standaloneHtml } from './standalone.ts';
 import { PERSONAL_DATA } from './words/personal-data.ts';
+import { formatBytes } from '../formats/quantity-text.ts';
 
 /** The browser holds all files of an export in memory. */
 const MAX_BYTES = 200e6;
@@ -74,7 +75,7 @@ async function readForExport(
   const bytes = needed.reduce((sum, name) => sum + sizeOf(name), 0);
   if (bytes > maxBytes)
     throw new ViewError(
-      `${folder}: the run has ${megabytes(bytes)} of data, and an export holds at most ${megabytes(maxBytes)}. Record a shorter run with watershed run --until, or view this one without --export`,
+      `${folder}: the run has ${formatBytes(bytes)} of data, and an export holds at most ${formatBytes(maxBytes)}. Record a shorter run with watershed run --until, or view this one without --export`,
     );
   const hasRoom = bytes + sizeOf(TRACE) <= maxBytes;
   const view = await openRun(folder);
@@ -82,7 +83,7 @@ async function readForExport(
     const files: Record<string, Uint8Array> = {};
     for (const name of [...needed, 'money.json', ...(hasRoom ? [TRACE] : [])])
       if (view.files.has(name)) files[name] = await readBytes(view.files, name);
-    const omitted = `${TRACE} (${megabytes(sizeOf(TRACE))}) was left out, because an export holds at most ${megabytes(maxBytes)} of data`;
+    const omitted = `${TRACE} (${formatBytes(sizeOf(TRACE))}) was left out, because an export holds at most ${formatBytes(maxBytes)} of data`;
     const isPersonal = hasUserRows(files['scenario.json']);
     const warnings = [...(hasRoom ? [] : [omitted]), ...(isPersonal ? [PERSONAL_DATA] : [])];
     return { name: view.header.name, files, warnings, isPersonal };
@@ -102,8 +103,4 @@ function hasUserRows(file: Uint8Array | undefined): boolean {
     if (error instanceof ScenarioError) return false;
     throw error;
   }
-}
-
-export function megabytes(bytes: number): string {
-  return `${(bytes / 1e6).toFixed(bytes < 10e6 ? 1 : 0)} MB`;
 }

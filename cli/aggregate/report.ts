@@ -9,7 +9,7 @@ import type { AggregateResult } from '../../sim/aggregate/simulation.ts';
 import { labelOfTariff, FIRST_TARIFF } from '../../sim/aggregate/tariff-name.ts';
 import { hasMemberRows } from '../../sim/scenario/aggregate/resolved-members.ts';
 import type { ResolvedScenario } from '../../sim/scenario/resolved.ts';
-import { DAY_US } from '../../sim/scenario/data/timestamps.ts';
+import { DAY_US } from '../../formats/csv/timestamps.ts';
 import { withDecisionsBeforeWelfare } from '../../sim/study/decision-metrics.ts';
 import { labelOf } from '../../sim/study/metric.ts';
 import { describeSeats } from '../../viz/decisions/election-text.ts';
@@ -21,11 +21,12 @@ import {
 } from '../../viz/figures/assembly-tables.ts';
 import { explainIncomes, hasIncomes, isShown } from '../../viz/figures/incomes.ts';
 import { labelOfOutage } from '../../viz/figures/marks.ts';
-import { alignColumns, clip, COLUMNS, counted, formatNumber, printLine, wrap } from '../terminal/lines.ts';
+import { alignColumns, clip, COLUMNS, printLine, wrap } from '../terminal/lines.ts';
 import { printVerdict, printWarnings, repeatFailure } from '../terminal/verdict.ts';
 import { printBills, printDecisions } from './decision-report.ts';
 import { isSurplus, SURPLUS_BASIS } from './surplus.ts';
 import { printParagraph, printTable } from './table.ts';
+import { counted, formatNumber } from '../../formats/quantity-text.ts';
 
 /** The most rows of a table, and the most warnings, that the report prints. The run folder has all of them. */
 const MOST_ROWS = 12;

@@ -17,12 +17,13 @@ import {
   type TableOptions,
 } from '../../sim/study/table-writer.ts';
 import { loadForCli, USAGE } from '../terminal/load-scenario.ts';
-import { printError, counted, printLine } from '../terminal/lines.ts';
+import { printError, printLine } from '../terminal/lines.ts';
 import { clearProgressLine, showRunProgress } from '../terminal/progress-line.ts';
 import { readSummary } from '../terminal/run-folder.ts';
 import { reportFailure } from '../experiments/study.ts';
 import { extensionsOf } from '../../sim/extensions/registry.ts';
 import { StudyError } from '../../sim/study/variant.ts';
+import { counted } from '../../formats/quantity-text.ts';
 
 export interface TablesOptions extends TableOptions {
   readonly out?: string;

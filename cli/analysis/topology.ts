@@ -1,15 +1,16 @@
 import { writeFileSync } from 'node:fs';
 import { connectedRegions, findWeakPoints, type WeakPoint } from '../../sim/base/routes.ts';
 import { readWhole } from '../../sim/scenario/data/data-content.ts';
-import { DataError } from '../../sim/scenario/data/data-error.ts';
+import { DataError } from '../../formats/csv/data-error.ts';
 import { readDataFile } from '../../sim/scenario/data/read-data-file.ts';
 import { readTopology } from '../../sim/scenario/data/read-topology.ts';
 import { mergeParallel } from '../../sim/scenario/data/resolve-topology.ts';
 import type { ResolvedTopology } from '../../sim/scenario/data/resolved-data.ts';
 import type { ResolvedScenario } from '../../sim/scenario/resolved.ts';
 import { graphmlOfTopology } from '../../sim/tables/graphml.ts';
-import { counted, printError, printLine } from '../terminal/lines.ts';
+import { printError, printLine } from '../terminal/lines.ts';
 import { loadForCli, USAGE } from '../terminal/load-scenario.ts';
+import { counted } from '../../formats/quantity-text.ts';
 
 export interface TopologyOptions {
   readonly json?: boolean;

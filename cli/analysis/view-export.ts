@@ -1,9 +1,10 @@
 import { renameSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { ViewError } from '../../viz/data/view.ts';
-import { exportRun, megabytes, type ExportedRun } from '../../viz/export.ts';
+import { exportRun, type ExportedRun } from '../../viz/export.ts';
 import { printError } from '../terminal/lines.ts';
 import { USAGE } from '../terminal/usage.ts';
+import { formatBytes } from '../../formats/quantity-text.ts';
 
 /** A larger file is too big for most mail servers, and takes several seconds to open. */
 const LARGE_BYTES = 20e6;
@@ -24,7 +25,7 @@ export async function exportView(
     const bytes = Buffer.byteLength(html);
     for (const warning of warnings) printError(`warning: ${warning}`);
     if (bytes > LARGE_BYTES) printError('warning: the file is large, so a browser may be slow to open it');
-    console.log(`Exported ${folder} to ${path} (${megabytes(bytes)}).`);
+    console.log(`Exported ${folder} to ${path} (${formatBytes(bytes)}).`);
     return 0;
   } catch (error) {
     if (!(error instanceof ViewError)) throw error;

@@ -16,11 +16,12 @@ import { holdsPersonalData, resultsHtml } from '../../viz/study/report-file.ts';
 import { openStudy, readStudyData, VIEW_LIMITS } from '../../viz/study/study-reader.ts';
 import { PERSONAL_DATA } from '../../viz/words/personal-data.ts';
 import { parseMetricFilter } from '../experiments/study-options.ts';
-import { counted, printError, printLine } from '../terminal/lines.ts';
+import { printError, printLine } from '../terminal/lines.ts';
 import { isSystemError, USAGE } from '../terminal/usage.ts';
 import { findObstacle, serveResults } from './serve-results.ts';
 import { readEarlierStudy } from '../../migrations/studies/first-study.ts';
 import { findNeededRelease } from '../../sim/record/release.ts';
+import { counted } from '../../formats/quantity-text.ts';
 
 export interface ResultsOptions {
   readonly port: number;

@@ -6,7 +6,7 @@ import { readGrant } from '../../live/client/pod-grants.ts';
 import { PodOwner } from '../../live/client/pod-owner.ts';
 import { formatTime } from '../../live/client/times.ts';
 import type { ClusterOptions } from '../connection/cluster-client.ts';
-import { alignColumns, COLUMNS, formatNumber, printError, printLine } from '../terminal/lines.ts';
+import { alignColumns, COLUMNS, printError, printLine } from '../terminal/lines.ts';
 import { UsageError, EXIT_TEMPORARY_FAILURE } from '../terminal/usage.ts';
 import { findSubscriber, labelOf } from './account-names.ts';
 import { printKnownEntry, withLedger } from './ledger-entry.ts';
@@ -22,6 +22,7 @@ import {
 } from './measure-delivery.ts';
 import { confirmAct } from './acts.ts';
 import { readInventory } from './inventory.ts';
+import { formatNumber } from '../../formats/quantity-text.ts';
 
 /** Longer than any name or id. */
 const SHORTEST_CODE = 100;

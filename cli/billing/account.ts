@@ -27,15 +27,7 @@ import { readRecoveryFile, restoreAccount } from '../../live/client/recovery-fil
 import { currencyOf, readBillingInfo, type BillingInfo } from '../../live/client/ledger-client.ts';
 import { AnswerPrinter } from './answer-printer.ts';
 import { formatTime } from '../governance/format.ts';
-import {
-  alignColumns,
-  COLUMNS,
-  printError,
-  counted,
-  formatNumber,
-  escapeControls,
-  printLine,
-} from '../terminal/lines.ts';
+import { alignColumns, COLUMNS, printError, escapeControls, printLine } from '../terminal/lines.ts';
 import { checkOutput, readInput, readJsonInput, writeOutput } from '../terminal/files.ts';
 import { ADDRESS_PATTERN } from '../connection/targets.ts';
 import { gatewaysAt, identityFor } from '../connection/owner.ts';
@@ -46,6 +38,7 @@ import { DEFAULT_OWNER, UsageError, REFUSED, EXIT_TEMPORARY_FAILURE } from '../t
 import { askStanding, isLockRefusal, warnOfMeasures } from '../connection/standing.ts';
 import { printJson, type JsonOption } from '../terminal/json.ts';
 import { accountToJson, billToJson } from './billing-json.ts';
+import { counted, formatNumber } from '../../formats/quantity-text.ts';
 
 interface AccountOptions extends JsonOption {
   readonly federation?: string;

@@ -4,8 +4,8 @@ import { isAccountClosure, subscriberOf } from '../../core/economy/ledger/record
 import { formatAmount } from '../../live/client/amount-text.ts';
 import type { EntryFacts, PodTotals } from '../../live/client/entry-facts.ts';
 import { currencyOf } from '../../live/client/ledger-client.ts';
-import { counted, formatNumber } from '../terminal/lines.ts';
 import { describeDocument, type Reader } from './ledger-format.ts';
+import { counted, formatNumber } from '../../formats/quantity-text.ts';
 
 /** The reference of the transfer that `ledger replace` drafts. */
 export const NEW_KEY = 'new key';

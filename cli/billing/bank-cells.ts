@@ -1,8 +1,8 @@
 /** Reads the dates, amounts and currencies in a bank statement's cells. */
 import { splitAmount } from '../../formats/amounts.ts';
-import { isNumber, numberColumn } from '../../sim/scenario/data/csv-numbers.ts';
-import type { CsvTable } from '../../sim/scenario/data/csv.ts';
-import { DAY_US, parseTimestamp, type Timestamp } from '../../sim/scenario/data/timestamps.ts';
+import { isNumber, numberColumn } from '../../formats/csv/csv-numbers.ts';
+import type { CsvTable } from '../../formats/csv/csv.ts';
+import { DAY_US, parseTimestamp, type Timestamp } from '../../formats/csv/timestamps.ts';
 
 export interface Amount {
   readonly micros: number;

@@ -1,6 +1,6 @@
 /** Gives each column of a bank statement a role: from an option, else from the rules file, else from its name. */
-import { matchColumns, nameKey, unitOf, type CsvTable } from '../../sim/scenario/data/csv.ts';
-import { DataError, listed, quoted } from '../../sim/scenario/data/data-error.ts';
+import { matchColumns, nameKey, unitOf, type CsvTable } from '../../formats/csv/csv.ts';
+import { DataError, listed, quoted } from '../../formats/csv/data-error.ts';
 import { BALANCE, currencyNamed, parseDay } from './bank-cells.ts';
 import { layoutKey, ROLES, type BankRule, type Role } from './bank-rules.ts';
 

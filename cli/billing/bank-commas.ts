@@ -1,5 +1,5 @@
 /** Finds the amounts that an unquoted comma may have split into two cells of a bank statement. */
-import type { CsvTable } from '../../sim/scenario/data/csv.ts';
+import type { CsvTable } from '../../formats/csv/csv.ts';
 import { isAmount, LINE_BREAK, parseDay } from './bank-cells.ts';
 
 const DECIMAL_COMMA = /^\D*\d+(\.\d{3})*,\d\d?\D*$/;

@@ -1,6 +1,6 @@
 /** Decodes a bank's file, and recognises the formats other than CSV that banks offer for download. */
-import { decodeCsv } from '../../sim/scenario/data/csv.ts';
-import { DataError } from '../../sim/scenario/data/data-error.ts';
+import { decodeCsv } from '../../formats/csv/csv.ts';
+import { DataError } from '../../formats/csv/data-error.ts';
 
 const SAMPLE_BYTES = 4_096;
 

@@ -5,8 +5,8 @@
  * splits each line on its own.
  */
 import Papa from 'papaparse';
-import type { CsvTable } from '../../sim/scenario/data/csv.ts';
-import { DataError } from '../../sim/scenario/data/data-error.ts';
+import type { CsvTable } from '../../formats/csv/csv.ts';
+import { DataError } from '../../formats/csv/data-error.ts';
 import { BALANCE, isAmount, LINE_BREAK, parseDay } from './bank-cells.ts';
 import { isHeader, type Layout } from './bank-columns.ts';
 import { joinAmount } from './bank-commas.ts';

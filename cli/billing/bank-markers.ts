@@ -1,5 +1,5 @@
 /** Reads the markers of a bank statement: the cells that state a row's direction and its status. */
-import { DataError, quoted } from '../../sim/scenario/data/data-error.ts';
+import { DataError, quoted } from '../../formats/csv/data-error.ts';
 import type { Layout } from './bank-columns.ts';
 
 /** The meanings of each kind of marker. Only a row with the `good` meaning can be a payment. */

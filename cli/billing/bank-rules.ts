@@ -3,7 +3,7 @@ import { existsSync, statSync } from 'node:fs';
 import { isNode, LineCounter, parseDocument, visit, type Document } from 'yaml';
 import { z } from 'zod';
 import { decodeText, SAVE_AS_UTF8 } from '../../formats/text-encoding.ts';
-import { nameKey } from '../../sim/scenario/data/csv.ts';
+import { nameKey } from '../../formats/csv/csv.ts';
 import { readInput, writeOutput } from '../terminal/files.ts';
 import { UsageError } from '../terminal/usage.ts';
 

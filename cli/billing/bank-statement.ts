@@ -1,14 +1,8 @@
 /** Sorts the rows of a bank's or a spreadsheet's CSV file into payments, outgoing rows and others. */
-import { isMissing } from '../../sim/scenario/data/csv-numbers.ts';
-import { readCsv, unitOf, type CsvTable } from '../../sim/scenario/data/csv.ts';
-import { DataError, quoted } from '../../sim/scenario/data/data-error.ts';
-import {
-  DAY_US,
-  orderOf,
-  wallUs,
-  type DateOrder,
-  type Timestamp,
-} from '../../sim/scenario/data/timestamps.ts';
+import { isMissing } from '../../formats/csv/csv-numbers.ts';
+import { readCsv, unitOf, type CsvTable } from '../../formats/csv/csv.ts';
+import { DataError, quoted } from '../../formats/csv/data-error.ts';
+import { DAY_US, orderOf, wallUs, type DateOrder, type Timestamp } from '../../formats/csv/timestamps.ts';
 import { BALANCE, currencyNamed, parseDay, readAmounts } from './bank-cells.ts';
 import { findLayout, isHeader, listHeaderNames, type ColumnOptions, type Layout } from './bank-columns.ts';
 import { findSplitAmounts } from './bank-commas.ts';

@@ -18,7 +18,7 @@ import { readTransfers, type Transfer } from '../../live/client/settlement-clien
 import { BYTE_ORDER_MARK, csvOf } from '../../formats/csv-writer.ts';
 import { ClusterClient, readerIdentityOf, type ClusterOptions } from '../connection/cluster-client.ts';
 import { formatTime } from '../governance/format.ts';
-import { alignColumns, COLUMNS, printError, counted, escapeControls, printLine } from '../terminal/lines.ts';
+import { alignColumns, COLUMNS, printError, escapeControls, printLine } from '../terminal/lines.ts';
 import { checkOutput, writeOutput } from '../terminal/files.ts';
 import { labelOf } from './account-names.ts';
 import { warnIfIncomplete } from './incomplete.ts';
@@ -26,6 +26,7 @@ import { describePrices } from './prices.ts';
 import { UsageError } from '../terminal/usage.ts';
 import { isoTime, printJson, type JsonOption } from '../terminal/json.ts';
 import { tariffsToJson } from './billing-json.ts';
+import { counted } from '../../formats/quantity-text.ts';
 
 export interface BooksOptions extends ClusterOptions, JsonOption {
   readonly csv?: string;

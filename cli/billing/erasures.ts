@@ -14,7 +14,7 @@ import type { PodDeleted } from '../../core/schema/pod-records.ts';
 import { Caller, CallFailed } from '../../live/client/caller.ts';
 import { formatTime } from '../../live/client/times.ts';
 import type { ClusterOptions } from '../connection/cluster-client.ts';
-import { counted, escapeControls, printError, printLine, printNote } from '../terminal/lines.ts';
+import { escapeControls, printError, printLine, printNote } from '../terminal/lines.ts';
 import { findSubscriber, labelOf } from './account-names.ts';
 import { readPodNumber } from './account-pods.ts';
 import { printKnownEntry, withLedger, type OutOptions, type Session } from './ledger-entry.ts';
@@ -28,6 +28,7 @@ import type { YesOption } from '../terminal/confirm.ts';
 import { confirmAct, signAct } from './acts.ts';
 import { noteFormerAccount } from './former-accounts.ts';
 import { readInventory, type Inventory } from './inventory.ts';
+import { counted } from '../../formats/quantity-text.ts';
 
 const MAJORITY_MS = 15_000;
 const POLL_MS = 100;

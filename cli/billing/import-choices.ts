@@ -1,7 +1,7 @@
 /** Reads the treasurer's decisions about a bank statement from the options, and drafts rules from them. */
 import type { Peer } from '../../core/kernel/peers.ts';
-import { nameKey } from '../../sim/scenario/data/csv.ts';
-import { quoted } from '../../sim/scenario/data/data-error.ts';
+import { nameKey } from '../../formats/csv/csv.ts';
+import { quoted } from '../../formats/csv/data-error.ts';
 import { UsageError } from '../terminal/usage.ts';
 import { findSubscriber, type NamedAccounts } from './account-names.ts';
 import type { BankRule, PayerRule } from './bank-rules.ts';

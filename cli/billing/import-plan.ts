@@ -10,7 +10,7 @@ import { isAccountClosure, subscriptionAt } from '../../core/economy/ledger/reco
 import { append } from '../../core/kernel/lists.ts';
 import type { Peer } from '../../core/kernel/peers.ts';
 import type { LedgerReport } from '../../live/client/ledger-client.ts';
-import { DAY_US } from '../../sim/scenario/data/timestamps.ts';
+import { DAY_US } from '../../formats/csv/timestamps.ts';
 import { labelOf, type NamedAccounts } from './account-names.ts';
 import type { BankPayment, BankTransfer, OtherRow, Statement } from './bank-statement.ts';
 import { entryId } from './ledger-format.ts';

@@ -1,8 +1,8 @@
 /** Prints how the columns and rows of a bank statement were read. */
 import { append } from '../../core/kernel/lists.ts';
 import { formatAmount } from '../../live/client/amount-text.ts';
-import { listed, quoted } from '../../sim/scenario/data/data-error.ts';
-import { clip, COLUMNS, escapeControls, printLine } from '../terminal/lines.ts';
+import { listed, quoted } from '../../formats/csv/data-error.ts';
+import { clip, COLUMNS, escapeControls, printLine, alignLeft, widthOf } from '../terminal/lines.ts';
 import { labelOf, type NamedAccounts } from './account-names.ts';
 import type { Column } from './bank-columns.ts';
 import type { Statement } from './bank-statement.ts';
@@ -23,13 +23,13 @@ export function printColumns({ layout: { columns, doubt } }: Statement): void {
   }
   printLine('Columns to confirm:');
   const labels = columns.map(({ label }) => clip(escapeControls(label), 34));
-  const width = Math.max(...labels.map((label) => label.length));
+  const width = widthOf(labels);
   for (const [i, column] of columns.entries()) {
     const role = isRead(column) ? column.role! : 'not read';
     const samples = escapeControls(listed(column.values, 3)) || '(empty)';
     printLine(
       clip(
-        `${String(i + 1).padStart(4)}  ${labels[i].padEnd(width)}  ${role.padEnd(9)}  ${samples}`,
+        `${String(i + 1).padStart(4)}  ${alignLeft(labels[i], width)}  ${role.padEnd(9)}  ${samples}`,
         COLUMNS,
       ),
     );

@@ -14,12 +14,13 @@ import { describeFirstFees, formatInvitationLink } from '../../live/client/vouch
 import type { VoucherGateway } from '../../live/http/economy/vouchers-http.ts';
 import { PREPAID_TOKENS } from '../../sim/scenario/economy/resolve-economy.ts';
 import type { ClusterOptions } from '../connection/cluster-client.ts';
-import { counted, escapeControls, printError } from '../terminal/lines.ts';
+import { escapeControls, printError } from '../terminal/lines.ts';
 import { commandToSetLevel, printStepsWithoutTariff } from '../terminal/next-steps.ts';
 import { UsageError } from '../terminal/usage.ts';
 import { checkName, filterByName, labelOf } from './account-names.ts';
 import { invitationId, recordInvitation } from './invitations.ts';
 import { withLedger } from './ledger-entry.ts';
+import { counted } from '../../formats/quantity-text.ts';
 
 const MAX_LIFETIME_US = 90 * 24 * HOUR_US;
 const WAIT_MS = 10_000;

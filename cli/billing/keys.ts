@@ -13,15 +13,9 @@ import { formatTime } from '../../live/client/times.ts';
 import { readPlacementTerms } from '../../live/http/base/ask-request.ts';
 import { parseDuration } from '../../formats/units.ts';
 import { gatewaysAt, identityFor } from '../connection/owner.ts';
-import {
-  alignColumns,
-  COLUMNS,
-  escapeControls,
-  formatNumber,
-  printError,
-  printLine,
-} from '../terminal/lines.ts';
+import { alignColumns, COLUMNS, escapeControls, printError, printLine } from '../terminal/lines.ts';
 import { UsageError } from '../terminal/usage.ts';
+import { formatNumber } from '../../formats/quantity-text.ts';
 
 interface KeyOptions {
   readonly federation?: string;

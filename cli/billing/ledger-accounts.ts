@@ -5,16 +5,17 @@ import type { Peer } from '../../core/kernel/peers.ts';
 import { formatAmount } from '../../live/client/amount-text.ts';
 import { currencyOf } from '../../live/client/ledger-client.ts';
 import { formatTime, readDate } from '../../live/client/times.ts';
-import { DAY_US } from '../../sim/scenario/data/timestamps.ts';
+import { DAY_US } from '../../formats/csv/timestamps.ts';
 import type { ClusterOptions } from '../connection/cluster-client.ts';
 import { checkOutput, writeOutput } from '../terminal/files.ts';
-import { alignColumns, COLUMNS, counted, escapeControls, printError, printLine } from '../terminal/lines.ts';
+import { alignColumns, COLUMNS, escapeControls, printError, printLine } from '../terminal/lines.ts';
 import { UsageError, EXIT_TEMPORARY_FAILURE } from '../terminal/usage.ts';
 import { checkName, findSubscriber, labelOf } from './account-names.ts';
 import { amountOf, toCsv } from './books.ts';
 import { withLedger, type Session } from './ledger-entry.ts';
 import { measuresInForce } from '../../core/economy/ledger/standing.ts';
 import { entriesOf } from '../../core/economy/ledger/documents.ts';
+import { counted } from '../../formats/quantity-text.ts';
 
 interface AccountsOptions extends ClusterOptions {
   readonly asOf?: string;

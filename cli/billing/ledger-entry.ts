@@ -28,7 +28,7 @@ import { ClusterClient, keyFolder, type ClusterOptions } from '../connection/clu
 import type { NamedAccounts } from './account-names.ts';
 import { warnIfIncomplete } from './incomplete.ts';
 import { describeDocument, entryId } from './ledger-format.ts';
-import { counted, escapeControls, printError, printLine } from '../terminal/lines.ts';
+import { escapeControls, printError, printLine } from '../terminal/lines.ts';
 import { checkOutput, writeOutput } from '../terminal/files.ts';
 import { UsageError } from '../terminal/usage.ts';
 import { explain, type Reason } from '../../core/wording/reason.ts';
@@ -37,6 +37,7 @@ import { draftsShape, fingerprintOf, jsonOf, type DraftTerms } from '../../core/
 import { formatTime } from '../../live/client/times.ts';
 import { signerOf } from '../../live/cluster/live-board.ts';
 import { draftFileOf, findWaitingDraft } from './waiting-drafts.ts';
+import { counted } from '../../formats/quantity-text.ts';
 
 const CHECK_GATEWAY =
   'Try again in a minute. If this persists, run `watershed node status` on that gateway: if running members refuse it, entries made through it may never reach the cluster.';

@@ -15,10 +15,11 @@ import { formatAmount } from '../../live/client/amount-text.ts';
 import { describeTariff } from '../../live/client/tariff-text.ts';
 import { formatTime } from '../../live/client/times.ts';
 import { currencyOf, type LedgerReport } from '../../live/client/ledger-client.ts';
-import { counted, escapeControls } from '../terminal/lines.ts';
+import { escapeControls } from '../terminal/lines.ts';
 import { labelOf } from './account-names.ts';
 import { isMeasure, type MeasureKind } from '../../core/economy/ledger/measures.ts';
 import { isMemo } from '../../core/economy/ledger/memos.ts';
+import { counted } from '../../formats/quantity-text.ts';
 
 export interface Reader {
   readonly ledger: Pick<LedgerReport, 'documents' | 'tariffs' | 'wallUs'>;

@@ -5,10 +5,10 @@ import { MAX_PER_MESSAGE } from '../../core/economy/ledger/state.ts';
 import { formatAmount } from '../../live/client/amount-text.ts';
 import { CallFailed } from '../../live/client/caller.ts';
 import { currencyOf } from '../../live/client/ledger-client.ts';
-import { DataError, quoted } from '../../sim/scenario/data/data-error.ts';
+import { DataError, quoted } from '../../formats/csv/data-error.ts';
 import { keyFolder, type ClusterOptions } from '../connection/cluster-client.ts';
 import { readInput } from '../terminal/files.ts';
-import { counted, printError, printLine, printNote } from '../terminal/lines.ts';
+import { printError, printLine, printNote } from '../terminal/lines.ts';
 import { UsageError } from '../terminal/usage.ts';
 import { decodeStatement } from './bank-formats.ts';
 import { NO_ACCOUNT, RulesFile } from './bank-rules.ts';
@@ -20,6 +20,7 @@ import { withLedger, type Session } from './ledger-entry.ts';
 import { PayerMatcher } from './payer-matching.ts';
 import { printJson, type JsonOption } from '../terminal/json.ts';
 import { nameOfDocument } from '../../core/economy/ledger/names.ts';
+import { counted } from '../../formats/quantity-text.ts';
 
 interface ImportOptions extends ClusterOptions, StatementOptions, ChoiceOptions, JsonOption {
   readonly enter?: boolean;

@@ -5,11 +5,12 @@ import { checkLength } from './bank-reference.ts';
 import type { ClusterOptions } from '../connection/cluster-client.ts';
 import { signAndSubmit, withLedger, type OutOptions, type Session } from './ledger-entry.ts';
 import { describeDocument, entryId } from './ledger-format.ts';
-import { counted, escapeControls, printLine } from '../terminal/lines.ts';
+import { escapeControls, printLine } from '../terminal/lines.ts';
 import { UsageError } from '../terminal/usage.ts';
 import { isMeasure } from '../../core/economy/ledger/measures.ts';
 import { isoTime, printJson, refuseJson, type JsonOption } from '../terminal/json.ts';
 import { jsonOf } from '../../core/board/shapes.ts';
+import { counted } from '../../formats/quantity-text.ts';
 
 export interface ReverseOptions extends ClusterOptions, OutOptions, JsonOption {
   readonly reason?: string;

@@ -48,7 +48,7 @@ import {
   type Session,
 } from './ledger-entry.ts';
 import { entryId } from './ledger-format.ts';
-import { counted, printError, printLine } from '../terminal/lines.ts';
+import { printError, printLine } from '../terminal/lines.ts';
 import { readInput, readJsonInput } from '../terminal/files.ts';
 import { UsageError } from '../terminal/usage.ts';
 import { noticesOf } from '../../core/economy/ledger/notices.ts';
@@ -58,6 +58,7 @@ import { isMeasure } from '../../core/economy/ledger/measures.ts';
 import type { YesOption } from '../terminal/confirm.ts';
 import { confirmAct, requireBalance, signAct } from './acts.ts';
 import { noteFormerAccount } from './former-accounts.ts';
+import { counted } from '../../formats/quantity-text.ts';
 
 export type TariffOptions = ClusterOptions &
   Omit<TariffInput, 'jobs'> &

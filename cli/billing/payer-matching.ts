@@ -1,7 +1,7 @@
 /** Finds the account that a row of a bank statement pays for. */
 import { append } from '../../core/kernel/lists.ts';
 import type { Peer } from '../../core/kernel/peers.ts';
-import { nameKey } from '../../sim/scenario/data/csv.ts';
+import { nameKey } from '../../formats/csv/csv.ts';
 import { keyOf, spellingsOf, type NamedAccounts } from './account-names.ts';
 import { NO_ACCOUNT, type PayerRule } from './bank-rules.ts';
 import type { BankRow } from './bank-statement.ts';

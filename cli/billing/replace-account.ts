@@ -82,7 +82,7 @@ async function checkSameMember(session: Session, old: Peer, next: Peer): Promise
   const oldName = names.get(old)!;
   const newName = names.get(next) ?? '';
   if (newName === oldName || filterByName([newName], oldName, String).length > 0) return;
-  // Release 0.5.0 recorded a replacement only by its transfer.
+  // A transfer with this reference shows that the replacement was confirmed before.
   if (
     oldName === '' &&
     refunds.some((one) => one.from === old && one.to === next && one.reference === NEW_KEY)

@@ -6,10 +6,10 @@ import { memberCardsOf, nodeNamesOf } from '../../core/board/supply.ts';
 import { CLUSTER } from '../../core/governance/documents/documents.ts';
 import { findNode } from '../../live/base/node-names.ts';
 import { tracksWith } from '../../live/client/charter-draft.ts';
-import { counted } from '../terminal/lines.ts';
 import { UsageError } from '../terminal/usage.ts';
 import type { BoardView, Call, DraftItem } from './board-access.ts';
 import type { Peer } from '../../core/kernel/peers.ts';
+import { counted } from '../../formats/quantity-text.ts';
 
 export interface CharterChoices {
   readonly ballot?: number;

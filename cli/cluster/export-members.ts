@@ -17,9 +17,10 @@ import {
 import { withLedger } from '../billing/ledger-entry.ts';
 import { keyFolder } from '../connection/cluster-client.ts';
 import { checkOutput, writeOutput } from '../terminal/files.ts';
-import { counted, escapeControls, printError, printLine } from '../terminal/lines.ts';
+import { escapeControls, printError, printLine } from '../terminal/lines.ts';
 import { CommandFailed, EXIT_TEMPORARY_FAILURE, UsageError } from '../terminal/usage.ts';
 import type { ExportOptions } from './observe.ts';
+import { counted } from '../../formats/quantity-text.ts';
 
 const OWNER_ONLY = 0o600;
 

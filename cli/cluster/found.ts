@@ -13,7 +13,7 @@ import { Agenda } from '../../core/board/agenda.ts';
 import { endorse } from '../../core/board/batches.ts';
 import { foundCluster, type Founding } from '../../live/cluster/enrolment.ts';
 import { fingerprintOf } from '../../core/board/shapes.ts';
-import { counted, printError, printLine } from '../terminal/lines.ts';
+import { printError, printLine } from '../terminal/lines.ts';
 import { WHY_VERIFIED } from '../terminal/next-steps.ts';
 import { UsageError } from '../terminal/usage.ts';
 import { waitForBoot } from './membership.ts';
@@ -21,6 +21,7 @@ import { readKey, readOperator } from './operator-keys.ts';
 import { admissionChoicesOf } from './selection.ts';
 import { operatorKey, type SignOptions } from './sign.ts';
 import { signerOf, type LiveBoard } from '../../live/cluster/live-board.ts';
+import { counted } from '../../formats/quantity-text.ts';
 
 export interface FoundOptions extends Pick<SignOptions, 'key' | 'trust' | 'runBy'> {
   readonly name: string;

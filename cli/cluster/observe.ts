@@ -10,8 +10,9 @@ import { MIN_ANSWERS } from '../../live/recording/traffic-log.ts';
 import { findAnsweringGateway } from '../connection/answering-gateway.ts';
 import { ClusterClient, keyFolder, type ClusterOptions } from '../connection/cluster-client.ts';
 import { checkOutput, writeOutput } from '../terminal/files.ts';
-import { counted, printLine } from '../terminal/lines.ts';
+import { printLine } from '../terminal/lines.ts';
 import { UsageError } from '../terminal/usage.ts';
+import { counted } from '../../formats/quantity-text.ts';
 
 export interface ObserveOptions extends ClusterOptions {
   readonly gateway?: string;

@@ -5,7 +5,7 @@ import { batchHash, endorse } from '../../core/board/batches.ts';
 import { ClusterError, fingerprintOf } from '../../core/board/shapes.ts';
 import { isInteractive, type YesOption } from '../terminal/confirm.ts';
 import { checkOutput, readJsonInput, writeOutput } from '../terminal/files.ts';
-import { counted, escapeControls, printError, printLine, printNote } from '../terminal/lines.ts';
+import { escapeControls, printError, printLine, printNote } from '../terminal/lines.ts';
 import {
   boardAccessOf,
   BoardView,
@@ -25,6 +25,7 @@ import { UsageError } from '../terminal/usage.ts';
 import { checkBalance, warnOfUncheckedBalance } from './balance-check.ts';
 import { completeFacts } from './draft-facts.ts';
 import { printStepsAfterAdmission, printStepsAfterCharter } from '../terminal/next-steps.ts';
+import { counted } from '../../formats/quantity-text.ts';
 
 export interface SignOptions extends AccessOptions, Choices, JsonOption, YesOption {
   readonly export?: string;

@@ -21,11 +21,12 @@ import { compareScenarios, type StudyOptions } from '../experiments/study.ts';
 import { findProposal } from '../governance/find-proposal.ts';
 import { readBindingLogs } from '../governance/model-approval.ts';
 import { checkOutput, writeOutput } from '../terminal/files.ts';
-import { counted, escapeControls, formatNumber, printError, printLine } from '../terminal/lines.ts';
+import { escapeControls, printError, printLine } from '../terminal/lines.ts';
 import { findNodeUrl, type ObserveOptions } from './observe.ts';
 import type { DecisionLog } from '../../live/client/decision-log.ts';
 import { keyOf, rulesAt } from '../../core/governance/rules/rules.ts';
 import { REFUSED } from '../terminal/usage.ts';
+import { counted, formatNumber } from '../../formats/quantity-text.ts';
 
 const NAMES = ['current', 'proposed'];
 /** A shorter sample may be one burst, whose rate says nothing about a month. */

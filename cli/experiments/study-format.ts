@@ -1,7 +1,7 @@
 /** Formats estimates for the terminal. */
 import type { Difference } from '../../sim/study/analysis.ts';
 import type { Estimate } from '../../sim/study/statistics.ts';
-import { formatNumber } from '../terminal/lines.ts';
+import { formatNumber } from '../../formats/quantity-text.ts';
 
 export const ALIKE = 'alike';
 

@@ -12,13 +12,14 @@ import { PERSONAL_DATA } from '../../viz/words/personal-data.ts';
 import type { Factor } from '../../viz/figures/study-data.ts';
 import { findHeadline } from '../../viz/study/headline.ts';
 import { findFactors, labelVariant, valueOf } from '../../viz/study/labels.ts';
-import { alignColumns, COLUMNS, counted, printLine } from '../terminal/lines.ts';
+import { alignColumns, COLUMNS, printLine } from '../terminal/lines.ts';
 import { isSurplus, SURPLUS_BASIS } from '../aggregate/surplus.ts';
 import { ALIKE, formatDifference, formatEstimate, formatValue } from './study-format.ts';
 import { isGrid, tabulateGrid, type Table } from './study-grid.ts';
 import { markShifts, type MarkOf } from './study-shifts.ts';
 import { listWarnings } from './study-warnings.ts';
 import { median } from '../../core/kernel/quantile.ts';
+import { counted } from '../../formats/quantity-text.ts';
 
 type Rows = string[][];
 type Report = readonly [tables: readonly Table[], legend: readonly string[]];

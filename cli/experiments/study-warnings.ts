@@ -8,9 +8,9 @@ import type { Precision } from '../../sim/study/precision.ts';
 import type { StudyOutcome } from '../../sim/study/report.ts';
 import { columnOf, type CompactResult } from '../../sim/study/results.ts';
 import { findOriginals, isLargeDesign, type Variant } from '../../sim/study/variant.ts';
-import { counted, formatNumber } from '../terminal/lines.ts';
 import { listOmissions } from '../../sim/base/fast-mode.ts';
 import { describePieces, reportPieces } from '../../sim/base/stream-pieces.ts';
+import { counted, formatNumber } from '../../formats/quantity-text.ts';
 
 export function listWarnings(study: StudyOutcome, analysis: Analysis): string[] {
   const { variants, results, progress } = study;

@@ -17,11 +17,12 @@ import { ViewError } from '../../viz/data/view.ts';
 import { listExpectations } from '../../sim/run/expectations.ts';
 import { refusesAggregate } from '../aggregate/refusal.ts';
 import { loadForCli } from '../terminal/load-scenario.ts';
-import { printError, counted, printLine } from '../terminal/lines.ts';
+import { printError, printLine, alignLeft, widthOf } from '../terminal/lines.ts';
 import { prepareLiveModels } from './live-models.ts';
 import { printCommand } from './models/hints.ts';
 import { UsageError, USAGE } from '../terminal/usage.ts';
 import { refuseExtensions } from '../terminal/refuse-extensions.ts';
+import { counted } from '../../formats/quantity-text.ts';
 
 export interface RunLiveOptions {
   /** Dashboard port. Defaults to 4173, or to a free port if that is in use. */
@@ -170,11 +171,11 @@ function report(
   { federation: given, memberPage }: RunLiveOptions,
 ): void {
   const { nodes, gatewayUrls } = federation;
-  const width = Math.max(...nodes.map(({ name }) => name.length)) + 2;
+  const width = widthOf(nodes.map(({ name }) => name)) + 2;
   const typesWidth = Math.max(...nodes.map(({ types }) => types.join(' ').length)) + 2;
   console.log();
   for (const { name, types, url } of nodes)
-    console.log(`  ${name.padEnd(width)}${types.join(' ').padEnd(typesWidth)}${url}`);
+    console.log(`  ${alignLeft(name, width)}${types.join(' ').padEnd(typesWidth)}${url}`);
   console.log();
   const [gateway] = gatewayUrls;
   if (gateway !== undefined && scenario.models.length > 0) {

@@ -7,9 +7,10 @@ import { DEFAULT_IMPLEMENTATIONS } from '../../core/governance/rules/appointed-c
 import type { DecisionLog } from '../../live/client/decision-log.ts';
 import { findMissingPeerings } from '../../live/client/governance-warnings.ts';
 import { formatTime } from '../../live/client/times.ts';
-import { counted, escapeControls, printLine } from '../terminal/lines.ts';
+import { escapeControls, printLine } from '../terminal/lines.ts';
 import { rulesAfter } from './consequences.ts';
 import { formatWarning } from './warning-text.ts';
+import { counted } from '../../formats/quantity-text.ts';
 
 export function describeCouncilTerms({ reviewers, implementations }: CouncilTerms): string {
   return `a model has up to ${counted(reviewers, 'reviewer')}; an RFC needs ${counted(implementations, 'implementation')}`;

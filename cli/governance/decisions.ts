@@ -18,7 +18,7 @@ import {
 } from './format.ts';
 import { printUnconfirmed } from './unconfirmed.ts';
 import { findDecision, findProposal } from './find-proposal.ts';
-import { printError, counted, escapeControls, printLine } from '../terminal/lines.ts';
+import { printError, escapeControls, printLine } from '../terminal/lines.ts';
 import { readJsonInput, writeOutput } from '../terminal/files.ts';
 import { UsageError, REFUSED } from '../terminal/usage.ts';
 import { describeLostVotes, describeVotesNeeded } from './vote-counts.ts';
@@ -30,6 +30,7 @@ import { isContinuation, waitingContinuationsOf } from '../../core/governance/lo
 import { describeContinuation, describeUnsigned } from './continuation-text.ts';
 import { describeNextStep } from './settle.ts';
 import { warnOfLogDate } from './timing.ts';
+import { counted } from '../../formats/quantity-text.ts';
 
 export interface DecisionsOptions extends ClusterOptions, JsonOption {
   readonly export?: string;

@@ -6,7 +6,6 @@ import { CallFailed } from '../../live/client/caller.ts';
 import type { DecisionLog } from '../../live/client/decision-log.ts';
 import { readTrustReport } from '../../live/client/trust-view.ts';
 import type { LostMajority } from '../../live/node/removal-effects.ts';
-import { counted } from '../terminal/lines.ts';
 import { warn } from '../trust/rulings.ts';
 import type { TrustContext } from '../trust/session.ts';
 import { listMembers } from '../../live/client/members.ts';
@@ -14,6 +13,7 @@ import { requireConfirmation, type YesOption } from '../terminal/confirm.ts';
 import { UsageError } from '../terminal/usage.ts';
 import { describeChanges } from './format.ts';
 import { describeRemovals, removalsIn } from './removal-text.ts';
+import { counted } from '../../formats/quantity-text.ts';
 
 export async function checkRemovals(context: TrustContext, changes: readonly Change[]): Promise<void> {
   if (context.log.isCouncil) return;

@@ -15,7 +15,8 @@ import {
 import type { Peer } from '../../core/kernel/peers.ts';
 import { CallFailed } from '../../live/client/caller.ts';
 import type { DecisionLog } from '../../live/client/decision-log.ts';
-import { counted, escapeControls } from '../terminal/lines.ts';
+import { escapeControls } from '../terminal/lines.ts';
+import { counted } from '../../formats/quantity-text.ts';
 
 /** Converts the voting thresholds of a track from fractions to numbers of operators. */
 export function describeVotesNeeded(track: Track, electorate: number, voter = 'operator'): string {

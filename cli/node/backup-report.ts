@@ -4,7 +4,8 @@ import type { Condition } from '../../live/host/backup-format.ts';
 import type { ArchivedPod, Assessment, PodState } from '../../live/host/backup-inventory.ts';
 import type { Opened } from '../../live/host/restore.ts';
 import { describeArchiveDate, UNDONE_ENTRIES } from '../../live/host/restore-note.ts';
-import { counted, formatNumber, printError, printLine, printNote, quoteForShell } from '../terminal/lines.ts';
+import { printError, printLine, printNote, quoteForShell } from '../terminal/lines.ts';
+import { counted, formatNumber } from '../../formats/quantity-text.ts';
 
 /** `backup` and `restore` name at most this many pods for each cause, except in a salvage. */
 const MAX_NAMED = 5;

@@ -13,9 +13,9 @@ import { streamFile } from '../../live/host/backup-input.ts';
 import { checkKeysOf, readKeyFile, updateKeyFile } from '../../live/host/backup-keys.ts';
 import { Backup, checkRecords } from '../../live/host/backup.ts';
 import { checkRestorable, restore, verify, type Opened, type Source } from '../../live/host/restore.ts';
-import { formatBytes, ProgressBar } from '../federation/models/progress.ts';
+import { ProgressBar } from '../federation/models/progress.ts';
 import { checkOutput, describeFileError } from '../terminal/files.ts';
-import { counted, formatNumber, printError, printLine, printNote, quoteForShell } from '../terminal/lines.ts';
+import { printError, printLine, printNote, quoteForShell } from '../terminal/lines.ts';
 import { UsageError, CommandFailed, Interrupted } from '../terminal/usage.ts';
 import {
   reportAccess,
@@ -26,6 +26,7 @@ import {
 } from './backup-report.ts';
 import { readPassphrase } from './passphrase.ts';
 import { printJson, type JsonOption } from '../terminal/json.ts';
+import { counted, formatNumber, formatBytes } from '../../formats/quantity-text.ts';
 
 export interface BackupOptions extends JsonOption {
   readonly podKeys?: string;

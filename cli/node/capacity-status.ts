@@ -1,5 +1,5 @@
 import type { CapacityReport } from '../../live/ops/capacity-log.ts';
-import { counted, formatNumber } from '../terminal/lines.ts';
+import { counted, formatNumber } from '../../formats/quantity-text.ts';
 
 const MAX_ROWS = 10;
 

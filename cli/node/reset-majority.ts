@@ -6,7 +6,8 @@ import { callAdmin } from '../../live/folder/admin-socket.ts';
 import type { NodeReport } from '../../live/host/node-report.ts';
 import { LOST_ENTRIES } from '../../live/host/restore-note.ts';
 import { confirm } from '../terminal/confirm.ts';
-import { counted, printLine } from '../terminal/lines.ts';
+import { printLine } from '../terminal/lines.ts';
+import { counted } from '../../formats/quantity-text.ts';
 
 const NOT_DONE = 1;
 const NOT_NEEDED =

@@ -4,9 +4,8 @@ import { groupByCause } from '../../formats/problem-groups.ts';
 import { daysLeft } from '../../live/host/expiry.ts';
 import { SettingsError } from '../../live/folder/settings.ts';
 import { statusOf, type NodeStatus } from '../../live/host/status.ts';
-import { formatBytes } from '../federation/models/progress.ts';
 import { splitRemedy } from '../governance/warning-text.ts';
-import { counted, escapeControls, formatNumber, printError, printLine, wrap } from '../terminal/lines.ts';
+import { escapeControls, printError, printLine, wrap, alignLeft, widthOf } from '../terminal/lines.ts';
 import { USAGE } from '../terminal/usage.ts';
 import { printCapacity } from './capacity-status.ts';
 import { printGovernance } from './governance-status.ts';
@@ -14,6 +13,7 @@ import { fingerprintOf } from '../../core/board/shapes.ts';
 import { NEXT_STEP } from '../../live/ops/problem.ts';
 import { describeRoute } from '../../live/ops/model-routes.ts';
 import { describeLimit, describeSpace } from '../../live/ops/pod-limit-checks.ts';
+import { counted, formatNumber, formatBytes } from '../../formats/quantity-text.ts';
 
 /** The exit codes of monitoring plugins for "warning" and "critical", and the LSB code for a service that is not running. */
 const WARNINGS = 1;
@@ -64,10 +64,10 @@ function print(found: NodeStatus): void {
   }))
     if (value !== null) console.log(`  ${label.padEnd(13)}${escapeControls(value)}`);
   if (members.length > 0) console.log('\nOther members:');
-  const width = Math.max(0, ...members.map((member) => labelOf(member).length));
+  const width = widthOf(members.map((member) => labelOf(member)));
   for (const member of members) {
     const cells = [
-      labelOf(member).padEnd(width),
+      alignLeft(labelOf(member), width),
       member.state.padEnd(7),
       (member.release ?? '-').padEnd(6),
       member.address,

@@ -2,7 +2,8 @@
 import { labelOfFault } from '../../sim/faults/faults.ts';
 import type { Summary } from '../../sim/record/summary.ts';
 import type { ResolvedFault } from '../../sim/scenario/resolved.ts';
-import { clip, counted, wrap, type Say } from '../terminal/lines.ts';
+import { clip, wrap, type Say, alignLeft } from '../terminal/lines.ts';
+import { counted } from '../../formats/quantity-text.ts';
 
 type Unit = readonly [one: string, many?: string];
 
@@ -72,7 +73,7 @@ function printFired(faults: Summary['faults'], planned: readonly ResolvedFault[]
   const labelWidth = Math.min(widthOf('label'), WIDTH - timeWidth - widthOf('effect') - 6);
   for (const { time, label, effect } of rows) {
     const [first, ...rest] = wrap(label, labelWidth).map((part) => clip(part, labelWidth));
-    say(`  ${time.padStart(timeWidth)}  ${first.padEnd(labelWidth)}  ${effect}`);
+    say(`  ${time.padStart(timeWidth)}  ${alignLeft(first, labelWidth)}  ${effect}`);
     for (const part of rest) say(`${' '.repeat(timeWidth + 4)}${part}`);
   }
   if (planned.some(({ kind }) => kind === 'cutLink')) {

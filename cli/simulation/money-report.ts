@@ -1,6 +1,7 @@
 import { paidOut, type MoneyReport } from '../../sim/checks/money.ts';
 import type { Summary } from '../../sim/record/summary.ts';
-import { alignColumns, formatNumber } from '../terminal/lines.ts';
+import { alignColumns } from '../terminal/lines.ts';
+import { formatNumber } from '../../formats/quantity-text.ts';
 
 const MOST_CLUSTERS = 12;
 const MILLION = 1_000_000;

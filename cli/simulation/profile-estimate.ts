@@ -10,10 +10,11 @@ import { countWeights, readShape } from '../../sim/scenario/estimate/model-shape
 import { readPrecision, type Precision } from '../../sim/scenario/estimate/precision.ts';
 import { estimateTimings } from '../../sim/scenario/estimate/roofline.ts';
 import { writeOutput } from '../terminal/files.ts';
-import { formatNumber, printError } from '../terminal/lines.ts';
+import { printError } from '../terminal/lines.ts';
 import { UsageError } from '../terminal/usage.ts';
 import { describeCalibration, readMeasurements, type MeasurementOptions } from './estimate-measurements.ts';
 import { readGpu, readModel } from './estimate-inputs.ts';
+import { formatNumber } from '../../formats/quantity-text.ts';
 
 export interface EstimateOptions extends MeasurementOptions {
   readonly gpu?: string;

@@ -6,9 +6,10 @@ import { Connection, DEFAULT_LIMITS } from '../../live/upstream/connection.ts';
 import { TimingClient, TimingError } from '../../live/upstream/timing-client.ts';
 import { sumOf } from '../../sim/base/arithmetic.ts';
 import type { TimingTable } from '../../sim/scenario/data/timing-table.ts';
-import { counted, escapeControls, printError, printNote } from '../terminal/lines.ts';
+import { escapeControls, printError, printNote } from '../terminal/lines.ts';
 import { clearProgressLine, formatBar, showProgressLine } from '../terminal/progress-line.ts';
 import { UsageError } from '../terminal/usage.ts';
+import { counted } from '../../formats/quantity-text.ts';
 
 const NOTABLE_DRIFT = 0.1;
 

@@ -1,7 +1,7 @@
 import { existsSync } from 'node:fs';
 import { basename, join } from 'node:path';
-import { decodeCsv } from '../../sim/scenario/data/csv.ts';
-import { DataError } from '../../sim/scenario/data/data-error.ts';
+import { decodeCsv } from '../../formats/csv/csv.ts';
+import { DataError } from '../../formats/csv/data-error.ts';
 import { readTimingTable, type TimingOptions, type TimingRow } from '../../sim/scenario/data/timing-table.ts';
 import { EXACT_NAME, NAME } from '../../formats/fields.ts';
 import {
@@ -12,10 +12,11 @@ import {
 } from '../../sim/scenario/models/fit-profile.ts';
 import { median } from '../../core/kernel/quantile.ts';
 import { checkOutput, readInput, writeOutput } from '../terminal/files.ts';
-import { counted, escapeControls, formatNumber, printError, printNote } from '../terminal/lines.ts';
+import { escapeControls, printError, printNote } from '../terminal/lines.ts';
 import { estimateProfile, type EstimateOptions } from './profile-estimate.ts';
 import { UsageError } from '../terminal/usage.ts';
 import { measureServer, type Measurements, type ServerOptions } from './profile-server.ts';
+import { counted, formatNumber } from '../../formats/quantity-text.ts';
 
 export interface ProfileOptions extends Omit<TimingOptions, 'decimal'>, ServerOptions, EstimateOptions {
   readonly decimal?: 'point' | 'comma';

@@ -5,7 +5,7 @@ import { describePieces } from '../../sim/base/stream-pieces.ts';
 import type { ResolvedScenario } from '../../sim/scenario/resolved.ts';
 import type { LineCounts } from '../../sim/record/files.ts';
 import { formatDuration } from '../../formats/units.ts';
-import { alignColumns, clip, counted, formatNumber, wrap, type Say } from '../terminal/lines.ts';
+import { alignColumns, clip, wrap, type Say } from '../terminal/lines.ts';
 import { printVerdict, printWarnings, repeatFailure } from '../terminal/verdict.ts';
 import { printFaults } from './fault-report.ts';
 import { printMoney } from './money-report.ts';
@@ -15,6 +15,7 @@ import type { Latencies, Summary } from '../../sim/record/summary.ts';
 import { printMetrics } from './metrics-report.ts';
 import { printProtocolCounters } from './protocol-report.ts';
 import { expectsNothing, printChecks } from './verdict-report.ts';
+import { counted, formatNumber } from '../../formats/quantity-text.ts';
 
 export interface SavedSummary extends Summary {
   /** The final state of pods, models and trust. */

@@ -4,12 +4,13 @@ import { divideClusters } from '../../sim/world/divide-clusters.ts';
 import { VERSION } from '../../core/node/version.ts';
 import { refusesAggregate } from '../aggregate/refusal.ts';
 import { USAGE } from '../terminal/load-scenario.ts';
-import { printError, printLine, printNote, counted, formatNumber } from '../terminal/lines.ts';
+import { printError, printLine, printNote } from '../terminal/lines.ts';
 import { printRequests } from './report.ts';
 import { readRun, type RunOptions } from './run.ts';
 import { reportFastMode } from '../../sim/base/fast-mode.ts';
 import { describePieces, reportPieces } from '../../sim/base/stream-pieces.ts';
 import { listEstimateWarnings } from '../../sim/scenario/models/profile-warnings.ts';
+import { counted, formatNumber } from '../../formats/quantity-text.ts';
 
 /** `watershed run FILE --jobs 2`: splits one run across threads. No invariants are checked, so the verdict is unknown. */
 export async function runOnCores(file: string, jobs: number, options: RunOptions): Promise<number> {

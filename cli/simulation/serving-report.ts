@@ -1,7 +1,8 @@
 import type { Measurement } from '../../sim/record/measurement.ts';
 import { measureDemand, measureGroup, measureServing } from '../../sim/record/serving-measurements.ts';
 import type { Summary } from '../../sim/record/summary.ts';
-import { alignColumns, clip, counted, formatNumber, wrap } from '../terminal/lines.ts';
+import { alignColumns, clip, wrap } from '../terminal/lines.ts';
+import { counted, formatNumber } from '../../formats/quantity-text.ts';
 
 /** With the total, this many fit in 80 columns. */
 const MAX_CLUSTERS = 3;

@@ -10,12 +10,13 @@ import { findSinglePoints } from '../../sim/base/topology.ts';
 import { findOversizedPods } from '../../sim/base/pod-sizes.ts';
 import { findScenarioShareWarnings } from '../../sim/scenario/governance/resolve-governance.ts';
 import { describeAggregate } from '../aggregate/report.ts';
-import { counted, printLine } from '../terminal/lines.ts';
+import { printLine } from '../terminal/lines.ts';
 import { reportProblems, USAGE } from '../terminal/load-scenario.ts';
 import { findMemoryShortage } from '../terminal/memory-check.ts';
 import { cliExtensions } from '../terminal/extensions.ts';
 import { printJson } from '../terminal/json.ts';
 import { ScenarioError } from '../../sim/scenario/scenario-error.ts';
+import { counted } from '../../formats/quantity-text.ts';
 
 /** `watershed validate`: prints a summary or the problems of each file. Returns 0 if all are valid, and 64 otherwise. */
 export function validateFiles(files: string[], json = false): Promise<number> {

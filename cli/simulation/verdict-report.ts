@@ -1,6 +1,7 @@
 import type { Summary } from '../../sim/record/summary.ts';
 import type { ResolvedExpectations } from '../../sim/scenario/expect/resolved-expectations.ts';
-import { clip, formatNumber, wrap, type Say } from '../terminal/lines.ts';
+import { clip, wrap, type Say } from '../terminal/lines.ts';
+import { formatNumber } from '../../formats/quantity-text.ts';
 
 /** Prints the checks behind the verdict. */
 export function printChecks(summary: Summary, say: Say): void {

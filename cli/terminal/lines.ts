@@ -1,5 +1,8 @@
 /** Formats and prints terminal output in 80 columns. */
 
+import stringWidth from 'string-width';
+import wrapAnsi from 'wrap-ansi';
+
 export { quoteForShell } from '../../formats/shell.ts';
 
 export const COLUMNS = 80;
@@ -9,15 +12,7 @@ export type Say = (line?: string) => void;
 
 /** Wraps text at spaces. A word longer than `width` gets its own line. */
 export function wrap(text: string, width: number): string[] {
-  const lines = [''];
-  for (const [, before, word] of text.matchAll(/(\s*)(\S+)/g)) {
-    const last = lines[lines.length - 1];
-    // Keep double spaces, which separate columns.
-    const gap = before === '  ' ? before : ' ';
-    if (last !== '' && last.length + gap.length + word.length > width) lines.push(word);
-    else lines[lines.length - 1] = last === '' ? word : `${last}${gap}${word}`;
-  }
-  return lines;
+  return wrapAnsi(text, width).split('\n');
 }
 
 /** Characters that a terminal interprets: control characters, Unicode line separators and bidirectional overrides. */
@@ -45,27 +40,39 @@ export function guardConsole(): void {
 }
 
 export function clip(text: string, width: number): string {
-  return text.length <= width ? text : `${text.slice(0, width - 1)}…`;
+  if (stringWidth(text) <= width) return text;
+  return `${wrapAnsi(text, Math.max(1, width - 1), { hard: true, wordWrap: false, trim: false }).split('\n')[0]}…`;
+}
+
+/** Returns the number of columns that the widest text takes. A Chinese character takes two, and a combining accent none. */
+export function widthOf(texts: readonly string[]): number {
+  return texts.reduce((most, text) => Math.max(most, stringWidth(text)), 0);
+}
+
+export function alignLeft(text: string, width: number): string {
+  return text.padEnd(width + text.length - stringWidth(text));
+}
+
+export function alignRight(text: string, width: number): string {
+  return text.padStart(width + text.length - stringWidth(text));
 }
 
 /** Aligns rows in columns. The first is left-aligned and truncated to fit `width`; the rest are right-aligned. */
 export function alignColumns(rows: readonly (readonly string[])[], width: number): string[] {
   const columns = rows.reduce((most, row) => Math.max(most, row.length), 0);
-  const widths = Array.from({ length: columns }, (_, i) =>
-    rows.reduce((most, row) => Math.max(most, row[i]?.length ?? 0), 0),
-  );
+  const widths = Array.from({ length: columns }, (_, i) => widthOf(rows.map((row) => row[i] ?? '')));
   const taken = widths.slice(1).reduce((sum, one) => sum + one + 2, 0);
   const first = Math.max(8, Math.min(widths[0] ?? 0, width - taken));
   return rows.map(([name, ...cells]) => {
-    const padded = cells.map((cell, i) => cell.padStart(widths[i + 1] + 2));
-    return `${clip(name, first).padEnd(first)}${padded.join('')}`.trimEnd();
+    const padded = cells.map((cell, i) => alignRight(cell, widths[i + 1] + 2));
+    return `${alignLeft(clip(name, first), first)}${padded.join('')}`.trimEnd();
   });
 }
 
 /** Wraps lines longer than 80 columns. Continuation lines are indented two columns more than the original. */
 export function wrapLongLines(text: string): string[] {
   return text.split('\n').flatMap((line) => {
-    if (line.length <= COLUMNS) return [line];
+    if (stringWidth(line) <= COLUMNS) return [line];
     const indent = /^ */.exec(line)![0];
     const [first, ...rest] = wrap(line, COLUMNS - indent.length - 2);
     return [`${indent}${first}`, ...rest.map((more) => `${indent}  ${more}`)];
@@ -82,15 +89,4 @@ export function printError(text: string): void {
 
 export function printNote(note: string): void {
   printError(`note: ${note}`);
-}
-
-/** Formats a count with its noun, e.g. `1 chunk` or `2 chunks`. */
-export function counted(count: number, what: string, many = `${what}s`): string {
-  return `${formatNumber(count)} ${count === 1 ? what : many}`;
-}
-
-/** Formats 1234567 as 1,234,567. */
-export function formatNumber(value: number): string {
-  const whole = Number.isInteger(value) ? String(value) : value.toFixed(1);
-  return whole.replace(/\B(?=(\d{3})+(?!\d))/g, ',');
 }

@@ -1,6 +1,7 @@
 import { totalmem } from 'node:os';
 import { getHeapStatistics } from 'node:v8';
 import type { ResolvedScenario } from '../../sim/scenario/resolved.ts';
+import { formatNumber } from '../../formats/quantity-text.ts';
 
 /** Memory per membership entry, with some headroom. Eight clusters of 1,250 nodes were measured at 1.3 GB. */
 const BYTES_PER_MEMBER = 120;
@@ -30,5 +31,5 @@ export function findMemoryShortage(
     neededBytes > machineBytes
       ? `but this machine has ${gigabytes(machineBytes)}; use smaller clusters`
       : `including ${gigabytes(heapBytes)} of heap, but Node allows ${gigabytes(mostHeapBytes)}; use smaller clusters, or set NODE_OPTIONS=--max-old-space-size=${Math.ceil(heapBytes / 1e6)}`;
-  return `each node tracks every member of its cluster, so with ${size.toLocaleString('en')} nodes in ${largest} the run needs about ${gigabytes(neededBytes)} of memory, ${advice}`;
+  return `each node tracks every member of its cluster, so with ${formatNumber(size)} nodes in ${largest} the run needs about ${gigabytes(neededBytes)} of memory, ${advice}`;
 }

@@ -1,6 +1,6 @@
 /** A line of progress on standard error, which each update overwrites. It appears only on a terminal. */
 import type { World } from '../../sim/world/world.ts';
-import { formatNumber } from './lines.ts';
+import { formatNumber } from '../../formats/quantity-text.ts';
 
 const BAR_WIDTH = 30;
 

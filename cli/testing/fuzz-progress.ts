@@ -1,7 +1,7 @@
 /** Says how long a campaign will take. */
 import { availableParallelism } from 'node:os';
 import type { Campaign } from '../../sim/fuzz/fuzz.ts';
-import { counted } from '../terminal/lines.ts';
+import { counted } from '../../formats/quantity-text.ts';
 
 /** The mean CPU time of a generated federation's seed, on a fast machine and on a slow one. */
 const SEED_MS = [1_000, 4_500];

@@ -5,8 +5,9 @@ import { expectationsUnderFaults } from '../../sim/generators/base/expectations.
 import type { Campaign } from '../../sim/fuzz/fuzz.ts';
 import { swarmOf } from '../../sim/generators/independent.ts';
 import type { ResolvedScenario } from '../../sim/scenario/resolved.ts';
-import { COLUMNS, counted, printLine } from '../terminal/lines.ts';
+import { COLUMNS, printLine } from '../terminal/lines.ts';
 import { printFinding, type FindingContext } from './finding-report.ts';
+import { counted } from '../../formats/quantity-text.ts';
 
 /** The `file` of a campaign on generated federations. */
 export const GENERATED = '(generated federations)';

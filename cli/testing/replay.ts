@@ -1,6 +1,6 @@
 import { existsSync, readFileSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
-import { isAlive } from '../../live/base/file-lock.ts';
+import { isAlive } from '../../live/base/lock.ts';
 import { listJournals, nameOfJournal, parseJournalName } from '../../live/devices/journal-ring.ts';
 import { EXIT_CODES } from '../../sim/checks/checker.ts';
 import { VERSION } from '../../core/node/version.ts';

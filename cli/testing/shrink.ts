@@ -19,11 +19,12 @@ import { readRawScenario, type RawScenario } from '../../sim/scenario/raw-scenar
 import { shrinkSchedule, shrinkWhile } from '../../sim/fuzz/shrinking/shrink-schedule.ts';
 import { refusesAggregate } from '../aggregate/refusal.ts';
 import { loadToRun } from '../terminal/load-scenario.ts';
-import { counted, printError, printLine, quoteForShell } from '../terminal/lines.ts';
+import { printError, printLine, quoteForShell } from '../terminal/lines.ts';
 import { USAGE } from '../terminal/usage.ts';
 import { cliExtensions, extensionFlags } from '../terminal/extensions.ts';
 import { clearProgressLine, showProgressLine } from '../terminal/progress-line.ts';
 import { withFastMode } from '../../sim/base/fast-mode.ts';
+import { counted } from '../../formats/quantity-text.ts';
 
 export interface ShrinkFindingOptions {
   /** Use the random faults that `fuzz` generates for this seed. Without it, the scenario's own faults are used. */

@@ -11,12 +11,13 @@ import { findOperator } from '../../live/client/change-text.ts';
 import { appointedAttestors, effectsAt } from '../../core/governance/rules/effects.ts';
 import type { NodeTrust, TrustView } from '../../live/client/trust-view.ts';
 import type { ClusterOptions } from '../connection/cluster-client.ts';
-import { counted, escapeControls, printError, printLine } from '../terminal/lines.ts';
+import { escapeControls, printError, printLine } from '../terminal/lines.ts';
 import { quoteForShell } from '../../formats/shell.ts';
 import { UsageError } from '../terminal/usage.ts';
 import { KEY_ID_PATTERN, openTrust, readReportOf, readTrust, type TrustContext } from './session.ts';
 import { formatDay } from './show.ts';
 import { explain } from '../../core/wording/reason.ts';
+import { counted } from '../../formats/quantity-text.ts';
 
 interface GrantOptions extends ClusterOptions {
   /** The lifetime in microseconds. */

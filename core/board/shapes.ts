@@ -175,7 +175,6 @@ export const boardShape = record({
   cards: list(cardShape, MAX_CARDS),
   batches: list(batchShape, MAX_BATCHES),
   partners: list(partnerShape, MAX_PARTNERS),
-  /** Release 0.2.0 neither sends nor stores drafts. */
   drafts: trailingField(draftsShape),
 });
 export type BoardContents = Of<typeof boardShape>;

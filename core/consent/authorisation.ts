@@ -134,7 +134,7 @@ function counterKeyOf(hash: string, endWallUs: number): string {
   return `${hash} ${endWallUs}`;
 }
 
-/** Returns true if counter `under` belongs to authorisation `of`. Earlier releases omit the expiry from the key. */
+/** Returns true if counter `under` belongs to authorisation `of`. A stored key may lack the expiry. */
 export function isCountedUnder(under: string, of: string): boolean {
   return under === of || (of.startsWith(under) && of[under.length] === ' ');
 }

@@ -271,7 +271,7 @@ function atHeight(consensus: ConsensusState, height: number): ConsensusState {
 function leaveDiscardedBranch(step: GovernanceStep, state: Governance): void {
   const { chain, open } = state.archive;
   const { height, locked, wholeFrom } = state.closing!;
-  // Releases up to 0.5.0 do not store the parent.
+  // The stored state may lack the parent.
   const parent = state.closingAfter ?? open.get(locked?.entry ?? '')?.decision?.entry.before ?? chain.head;
   if (mark('lock-discarded', height === chain.height + 1 && parent !== chain.head))
     storeConsensus(step, state, beginHeight(height, wholeFrom));

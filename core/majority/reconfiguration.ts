@@ -52,8 +52,8 @@ const LEAVERS_US = SECOND_US;
 const REJOIN_US = SECOND_US;
 
 /**
- * Chooses this host's disk number after its records are loaded. `olderHosts` is the list over which it counted before an
- * upgrade from 0.4.0 or earlier, or null if it has no such list or was restored since. The caller stores the result.
+ * Chooses this host's disk number after its records are loaded. `olderHosts` is the list over which it counted if its
+ * records have no set of hosts, or null if it has no such list or was restored since. The caller stores the result.
  */
 export function startMajority(step: Step, majority: Majority, olderHosts: readonly Peer[] | null): void {
   const { node } = step;

@@ -50,7 +50,7 @@ export const majorityShape = record({
 });
 export type Majority = Of<typeof majorityShape>;
 
-/** The disk that a host keeps when it is upgraded from release 0.4.0 or earlier. */
+/** The disk of a host whose records have a list of hosts, but no set with disk numbers. */
 export const OLDER_DISK = 0;
 /** Stands for the disk of a host that was absent at the founding. No host reports it, so it never counts. */
 export const UNKNOWN_DISK = Number.MAX_SAFE_INTEGER;

@@ -8,7 +8,7 @@ interface Capability {
 }
 
 /**
- * Protocol extensions that stay off until the clusters of a council enable them, because older nodes may not understand
+ * Protocol extensions that stay off until the clusters of a council enable them, because other implementations may not understand
  * them (R8.2-1). A name must never be reused.
  */
 export const CAPABILITIES: Readonly<Record<string, Capability>> = {

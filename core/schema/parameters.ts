@@ -341,9 +341,6 @@ export const PARAMETERS = {
     'share of a cluster’s usage that may be unpaid or disputed before exports to it are limited'),
 } as const satisfies Record<string, ParameterEntry>;
 
-/** The default of `maxPods` in releases up to 0.5.0, which also count deleted pods against it. */
-export const EARLIER_MAX_PODS = 65_536;
-
 export type ParameterName = keyof typeof PARAMETERS;
 export type Parameters = Readonly<Record<ParameterName, number>>;
 

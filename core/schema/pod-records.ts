@@ -101,7 +101,7 @@ export type PodMetadata = Readonly<Of<typeof podMetadataShape>>;
 export const knownHostsRecordShape = record({
   hosts: list(peer, MAX_KNOWN_HOSTS),
   seenWallUs: integer,
-  /** The removed hosts that a release up to 0.4.0 no longer counted, and the latest removal of this host that it knows. */
+  /** The removed hosts that stay out of the first set of hosts, and the latest removal of this host that it knows. */
   removals: addedField(record({ retired: list(peer, MAX_KNOWN_HOSTS), ownWallUs: integer })),
   majority: addedField(storedHostSetShape),
 });

@@ -183,8 +183,8 @@ export function mergeVersions(
     const oneId = contentIdOf(one);
     const otherId = contentIdOf(other);
     if (oneId !== otherId) return oneId < otherId ? -1 : 1;
-    // A host that lost a write may accept the same write again under the same dot. The earlier one wins. A version
-    // that passed through a host of an earlier release has lost its details.
+    // A host that lost a write may accept the same write again under the same dot. The earlier one wins. A stored version
+    // may lack its details.
     return one.wallUs - other.wallUs || Number(!one.details) - Number(!other.details);
   });
   return ordered

@@ -12,7 +12,7 @@ import {
 } from 'node:fs';
 import { open, rename, rm } from 'node:fs/promises';
 import { dirname, resolve } from 'node:path';
-import { withLock } from './file-lock.ts';
+import { withLock } from './lock.ts';
 
 /** A large file can be given in pieces, so that it need not be in memory. */
 type Content = string | Uint8Array | Iterable<Uint8Array>;

@@ -4,6 +4,7 @@ import { piecesOf, type ByteSource } from '../base/byte-source.ts';
 import { GatewayRefused } from './gateway-calls.ts';
 import { isKeyMissing } from './pod-reader.ts';
 import type { StoredFile, TransferOptions } from './pod-responses.ts';
+import { formatNumber } from '../../formats/quantity-text.ts';
 
 /** Keeps the link busy while one file is hashed or waits for its second host. */
 const PARALLEL_FILES = 3;
@@ -163,6 +164,6 @@ export function summariseBatch(result: BatchResult, verb: 'uploaded' | 'download
   };
   return Object.entries(counts)
     .filter(([word, count]) => count > 0 || word === verb)
-    .map(([word, count]) => `${count.toLocaleString('en')} ${word}`)
+    .map(([word, count]) => `${formatNumber(count)} ${word}`)
     .join(', ');
 }

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { receiptShape, type Receipt } from '../../core/schema/pod-records.ts';
 import type { Dot } from '../../core/schema/pod-version.ts';
 import { writeDurably } from '../base/durable-file.ts';
-import { withLock } from '../base/file-lock.ts';
+import { withLock } from '../base/lock.ts';
 import { JsonError } from '../base/json-shape.ts';
 import { GatewayRefused, type PodDescription, type PodOwner } from './pod-owner.ts';
 

@@ -6,7 +6,7 @@ import { addedField, flag, integer, list, record, text, type Of } from '../../co
 import { podPolicyShape, type PodPolicy } from '../../core/schema/pod-terms.ts';
 import { vectorShape, type Vector } from '../../core/schema/pod-version.ts';
 import { writeDurably } from '../base/durable-file.ts';
-import { withLock } from '../base/file-lock.ts';
+import { withLock } from '../base/lock.ts';
 import { fieldsOf, JsonError } from '../base/json-shape.ts';
 import { GatewayRefused, type KnownPod, type PodDeletionState, type PodOwner } from './pod-owner.ts';
 import { pathKeyOf, pathOf } from './file-paths.ts';

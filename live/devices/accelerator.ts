@@ -1,7 +1,7 @@
 /** Runs a live node's ONNX models with onnxruntime, in a worker thread. See docs/reference/accelerators.md. */
 import '../base/no-telemetry.ts';
 import { Worker } from 'node:worker_threads';
-import { findProgram } from '../base/fresh-build.ts';
+import { findProgram } from '../base/programs.ts';
 import { DEFAULT_TOKENIZER_LIMITS, type TokenizerLimits } from '../inference/isolated-tokenizer.ts';
 import type { FolderSettings } from '../inference/load-folder.ts';
 import {
@@ -105,7 +105,8 @@ export class Accelerator implements Backend {
     const url = options.workerUrl ?? findProgram('devices/accelerator-worker');
     const { promptCacheBytes = 1e9, device, contextLimit, kvCacheBytes, kvCacheSlots } = options;
     const limits = { tokenizerLimits, promptCacheBytes, contextLimit, kvCacheBytes, kvCacheSlots };
-    const worker = startWorker(url, { provider, cpuThreads, device, ...limits });
+    const workerData: FolderSettings = { provider, cpuThreads, device, ...limits };
+    const worker = new Worker(url, { workerData, name: 'accelerator' });
     await waitUntilReady(worker);
     const accelerator = new Accelerator(worker, provider);
     try {
@@ -274,17 +275,6 @@ export class Accelerator implements Backend {
   #send(request: WorkerRequest): void {
     this.#worker.postMessage(request);
   }
-}
-
-/** On Node 20, tsx registers itself only in the main thread. A thread that runs from sources must register it first. */
-function startWorker(url: URL, workerData: FolderSettings): Worker {
-  const name = 'accelerator';
-  if (url.pathname.endsWith('.js') || !import.meta.url.endsWith('.ts'))
-    return new Worker(url, { workerData, name });
-  const script =
-    `import(${JSON.stringify(import.meta.resolve('tsx/esm/api'))})` +
-    `.then((tsx) => { tsx.register(); return import(${JSON.stringify(url.href)}); });`;
-  return new Worker(script, { workerData, name, eval: true, execArgv: [] });
 }
 
 /** Resolves when the thread is ready. If it refuses or dies first, rejects after it has exited. */

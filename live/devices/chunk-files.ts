@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Ref } from '../../core/kernel/shape.ts';
 import { makeFolderDurably, replaceFile, syncFolderLater, writeDurably } from '../base/durable-file.ts';
-import { touchLocks } from '../base/folder-lock.ts';
+import { touchLocks } from '../base/lock.ts';
 import { CONTENTS_FOLDER } from './stored-format.ts';
 
 const HASH = /^[0-9a-f]{64}$/;

@@ -46,18 +46,12 @@ import { findContentsInDamagedLogs, listDamagedLogs, type RecordLog } from './re
 import { withReserve } from './reserve.ts';
 import { BOOT_FILE, checkStoredFormat, CONTENTS_FOLDER, STORED_FORMAT, USAGE_FILE } from './stored-format.ts';
 import { UsageDatabase } from './usage-database.ts';
-import { readAndMigrate } from './usage-migration.ts';
+import { readAndMigrate } from '../../migrations/nodes/usage-log.ts';
 import { FolderScrub, type ScrubEvents } from './folder-scrub.ts';
 import { clearLoss, LOG_PARTS, lossOf, noteLoss, readLoss, type Loss, type LossPart } from './loss.ts';
 import { writeWithSpare } from './spare-files.ts';
 import { QUICK_PAGES, UsageRepair } from './usage-repair.ts';
-
-/**
- * Stored in `bootCount` to stop release 0.1.0, which ignores format numbers and would overwrite newer records. If `bootCount`
- * is not a number, 0.1.0 prints the value and exits before it opens the log. The real boot count is stored in `boots`.
- */
-const STOP_OLD_RELEASES =
-  'This folder needs Watershed 0.2.0 or later. Do not edit or delete this file: 0.1.0 would erase the records.';
+import { BOOT_FILE_GUARD, bootCounterOf } from '../../migrations/nodes/folders.ts';
 const NODE_RECORD_KEYS: readonly string[] = [NODE_KEY, MEMBERSHIP_KEY, AFFILIATION_KEY, KNOWN_HOSTS_KEY];
 /** The rest of an envelope is left for its header and the keys of corrupt records. */
 const MAX_PAGE_BYTES = MAX_ENVELOPE_BYTES / 2;
@@ -324,7 +318,7 @@ export function recordBoot(folder: string, wallUs: number): BootIdentity {
   const count = Math.max(counted, ...journals) + 1;
   const number = nextBootNumber(Math.max(count - 1, last), wallUs);
   const fields = { format: STORED_FORMAT, version: VERSION, boots: count, bootNumber: number };
-  const text = `${JSON.stringify({ ...fields, bootCount: STOP_OLD_RELEASES })}\n`;
+  const text = `${JSON.stringify({ ...fields, ...BOOT_FILE_GUARD })}\n`;
   writeWithSpare(folder, BOOT_FILE, text);
   return { count, number };
 }
@@ -342,6 +336,6 @@ function readBoots(path: string): [number, number] {
     if (Number.isSafeInteger(found) && (found as number) >= 0) return found as number;
     throw new Error(`${path}: ${name}: a whole number is expected, found ${JSON.stringify(found)}`);
   };
-  const counter = fields?.['boots'] === undefined ? 'bootCount' : 'boots';
+  const counter = bootCounterOf(fields);
   return [wholeOf(counter, fields?.[counter]), wholeOf('bootNumber', fields?.['bootNumber'] ?? 0)];
 }

@@ -17,6 +17,7 @@ import {
   wrapKey,
   type Agreement,
 } from './encryption.ts';
+import { readJsonResult } from '../../migrations/nodes/contents.ts';
 
 const MAGIC = Buffer.from([0xff, 0x57, 0x53]);
 const SALT_BYTES = 16;
@@ -124,11 +125,9 @@ export function decodeAnswer(bytes: Uint8Array): ModelAnswer {
   return { model: String(model), output: { kind: 'embeddings', vectors } };
 }
 
-/** Decodes the result of an agent's step. Version 0.1.0 stored it as JSON. */
+/** Decodes the result of an agent's step.  */
 export function decodeResult(bytes: Uint8Array): AnswerJson {
-  return payloadType(bytes) === null
-    ? (parseObject(bytes) as unknown as AnswerJson)
-    : answerToJson(decodeAnswer(bytes));
+  return (readJsonResult(bytes) as AnswerJson | null) ?? answerToJson(decodeAnswer(bytes));
 }
 
 export function answerToJson({ model, output }: ModelAnswer): AnswerJson {

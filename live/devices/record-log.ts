@@ -39,10 +39,10 @@ import {
   listChunkFiles,
   LOG_HEADER,
   RECORDS_FILE,
-  SPARES_FORMAT,
   STORED_FORMAT,
   UnknownFormat,
 } from './stored-format.ts';
+import { hasMarksAndSpares } from '../../migrations/nodes/folders.ts';
 
 const HEADER = `${LOG_HEADER}${STORED_FORMAT}`;
 /** Headers of older formats whose lines need no conversion. */
@@ -220,8 +220,7 @@ export class RecordLog {
     const hasHeader = start.startsWith(`${HEADER}\n`) || this.hasOlderHeader;
     // The first append upgrades an older header.
     this.sum = crc32(bytes.subarray(HEADER.length), crc32(HEADER));
-    // Releases before 0.5.0 did not update the mark.
-    const acknowledged = this.hasOlderHeader && olderFormat < SPARES_FORMAT ? null : marked;
+    const acknowledged = this.hasOlderHeader && !hasMarksAndSpares(olderFormat) ? null : marked;
     this.intactBytes = hasHeader ? HEADER.length + 1 : 0;
     let damagedAt = hasHeader ? Infinity : 0;
     for (let number = hasHeader ? 2 : 1, at = this.intactBytes, end; at < bytes.length; number++, at = end) {

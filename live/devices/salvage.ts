@@ -12,7 +12,7 @@ import { MAX_LINE_WRITES, RecordLog } from './record-log.ts';
 import { withReserve } from './reserve.ts';
 import { repairFiles } from './spare-files.ts';
 import { checkStoredFormat, CONTENTS_FOLDER, listChunkFiles, RECORDS_FILE } from './stored-format.ts';
-import { readAndMigrate } from './usage-migration.ts';
+import { readAndMigrate } from '../../migrations/nodes/usage-log.ts';
 import { UsageRepair } from './usage-repair.ts';
 
 export interface SalvagedPod {

@@ -11,7 +11,7 @@ import { withReserve } from './reserve.ts';
 import {
   BOOT_FILE,
   checkStoredFormat,
-  predatesSpares,
+  hasStaleSpares,
   SPARE_FOLDER,
   USAGE_MARK_FILE,
 } from './stored-format.ts';
@@ -56,7 +56,7 @@ export function writeWithSpare(folder: string, name: Name, text: string): void {
 
 /** Returns the names of the damaged or missing files that have an intact spare. It writes nothing. */
 export function findDamagedFiles(folder: string): Name[] {
-  if (!existsSync(join(folder, SPARE_FOLDER)) || predatesSpares(folder)) return [];
+  if (!existsSync(join(folder, SPARE_FOLDER)) || hasStaleSpares(folder)) return [];
   return NAMES.filter(
     (name) => isLocal(folder, name) && isDamaged(name, readCopy(folder, name), readSpare(folder, name)),
   );
@@ -65,8 +65,7 @@ export function findDamagedFiles(folder: string): Name[] {
 /** Restores the damaged files, and returns their names. Their contents stay in the spare folder. Throws UnknownFormat. */
 export function repairFiles(folder: string): string[] {
   checkStoredFormat(folder);
-  // An earlier release has used the folder since these were written.
-  if (predatesSpares(folder))
+  if (hasStaleSpares(folder))
     for (const name of [SPARE_FOLDER, USAGE_MARK_FILE])
       rmSync(join(folder, name), { recursive: true, force: true });
   const names = findDamagedFiles(folder);

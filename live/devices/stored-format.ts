@@ -3,12 +3,13 @@ import { closeSync, existsSync, openSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { VERSION } from '../../core/node/version.ts';
 import { readAt, readIfThere } from './damaged-reads.ts';
+import { hasMarksAndSpares } from '../../migrations/nodes/folders.ts';
 
-/** Raise this whenever the previous release cannot decode new data. Formats 1 and 2 (0.1.0) are both labelled 1. */
-export const STORED_FORMAT = 7;
+/** Raise this whenever the previous release cannot decode new data.  */
+export const STORED_FORMAT = 8;
 
 export const RECORDS_FILE = 'records.log';
-/** Holds the usage records, which formats 1 to 3 stored in the record log. */
+/** Holds the usage records. */
 export const USAGE_FILE = 'usage.mdb';
 /** Holds the blobs that records refer to. Each file is named by its SHA-256 hash, after its pod's id if it is a pod's chunk. */
 export const CONTENTS_FOLDER = 'contents';
@@ -19,8 +20,6 @@ export const USAGE_MARK_FILE = 'usage.commits';
 export const SPARE_FOLDER = 'spare';
 /** A folder that exists at the root of a mounted disk. */
 export const MOUNT_ENTRY = 'lost+found';
-/** The first format that has marks and spares. */
-export const SPARES_FORMAT = 6;
 /** The first line of the record log is this text and the format. */
 export const LOG_HEADER = 'watershed records ';
 
@@ -41,9 +40,9 @@ export function checkStoredFormat(folder: string): void {
 }
 
 /** Returns true if the folder was last used by a release that maintains neither marks nor spares. */
-export function predatesSpares(folder: string): boolean {
+export function hasStaleSpares(folder: string): boolean {
   const { format } = readLeniently(join(folder, BOOT_FILE));
-  return typeof format === 'number' && format < SPARES_FORMAT;
+  return typeof format === 'number' && !hasMarksAndSpares(format);
 }
 
 /** Returns the hashes of the chunk files in a node's folder, by pod. */

@@ -5,7 +5,7 @@ import { setImmediate as nextTurn } from 'node:timers/promises';
 import { useShape } from '../../core/economy/ledger/documents.ts';
 import { readDocument } from '../../core/kernel/document-codec.ts';
 import { recordOf, type DiskWrite } from '../../core/schema/disk-records.ts';
-import { touchLocks } from '../base/folder-lock.ts';
+import { touchLocks } from '../base/lock.ts';
 import { LiveIds } from '../base/identity.ts';
 import { HighWaterMark } from './high-water-mark.ts';
 import { USAGE_FILE, USAGE_MARK_FILE } from './stored-format.ts';

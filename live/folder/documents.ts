@@ -16,11 +16,11 @@ import {
 } from '../../core/schema/admission-documents.ts';
 import { clusterRecordShape, peeringShape, revocationShape } from '../../core/schema/border-documents.ts';
 import { attestationShape, MAX_ATTESTATIONS, name } from '../../core/schema/manifest.ts';
-import { DEFAULT_PARAMETERS, EARLIER_MAX_PODS } from '../../core/schema/parameters.ts';
 import { MAX_SUBJECTS, vouchShape } from '../../core/schema/standing-documents.ts';
 import { fieldsOf, fromJson, JsonError, parseJson, toJson } from '../base/json-shape.ts';
 import { writeWithSpare } from '../devices/spare-files.ts';
 import { parametersShape } from '../node/config.ts';
+import { upgradeParameters } from '../../migrations/nodes/folders.ts';
 
 export const DOCUMENTS_FILE = 'documents.json';
 const FORMAT = 1;
@@ -68,11 +68,6 @@ export function documentsFromJson(json: unknown, ids: Ids, place: string): Docum
   const fields = fieldsOf(json, place);
   if (fields['format'] !== FORMAT)
     throw new JsonError(`${place}: this release reads format ${FORMAT} only; upgrade Watershed`);
-  const stored = fieldsOf(fields['parameters'], `${place}.parameters`);
-  // A cluster founded with an earlier release lacks the newer parameters.
-  const parameters = { ...DEFAULT_PARAMETERS, ...stored };
-  // It has also stored that release's default of `maxPods`, which its operators never chose.
-  if (stored['maxTombstones'] === undefined && stored['maxPods'] === EARLIER_MAX_PODS)
-    parameters.maxPods = DEFAULT_PARAMETERS.maxPods;
+  const parameters = upgradeParameters(fieldsOf(fields['parameters'], `${place}.parameters`));
   return fromJson(documentsShape, { vouches: [], ...fields, parameters }, ids, place);
 }

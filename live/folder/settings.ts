@@ -13,8 +13,6 @@ import { readUpstreams, UpstreamConfigError, type UpstreamConfig } from '../upst
 import { PUBLISHED, REMOTE, settingsSchema } from './settings-schema.ts';
 
 export const SETTINGS_FILE = 'node.yaml';
-/** The settings and documents of a node of `watershed live`, in releases up to 0.2.0. */
-export const OLD_CONFIG_FILE = 'config.json';
 
 type Written = z.output<typeof settingsSchema>;
 

@@ -10,7 +10,7 @@ import { existsSync, readdirSync, realpathSync, rmSync, statSync } from 'node:fs
 import { basename, dirname, join } from 'node:path';
 import { buffer } from 'node:stream/consumers';
 import { writeDurably } from '../base/durable-file.ts';
-import { withLock } from '../base/file-lock.ts';
+import { withLock } from '../base/lock.ts';
 import { BackupError, decrypt, encrypt, messageOf, SUMMARY } from './backup-format.ts';
 import type { BackupSummary, Condition, ReadOptions } from './backup-format.ts';
 import { streamFile } from './backup-input.ts';

@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
 import type { Logger } from 'pino';
 import { VERSION } from '../../core/node/version.ts';
-import { lockFolder } from '../base/folder-lock.ts';
+import { lockFolder } from '../base/lock.ts';
 import { LiveIds, readIdentity, type Identity } from '../base/identity.ts';
 import { describeReplacement } from '../base/installed-release.ts';
 import { withReserve } from '../devices/reserve.ts';

@@ -38,7 +38,7 @@ export interface Opened extends Assessment {
   readonly lostFiles: readonly LostFile[];
   /** True if records or tombstones were skipped, or may have been. A restore then voids earlier grants and API keys. */
   readonly isSalvage: boolean;
-  /** False if an earlier release skipped the node's key, because it was a symbolic link. */
+  /** False if the backup lacks the node's key. */
   readonly hasNodeKey: boolean;
 }
 

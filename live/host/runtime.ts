@@ -89,7 +89,7 @@ export class NodeRuntime {
     log: Logger,
     events: RuntimeEvents,
   ): Promise<NodeRuntime> {
-    // Opening the node converts an earlier release's folder, which a start that fails on a port must not do.
+    // Opening the node migrates its folder, which a start that fails on a port must not do.
     await checkUserPort(config);
     const live = await LiveNode.open(folder, config, {
       // The core emits no notes before `start`, and by then `runtime` is assigned.

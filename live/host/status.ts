@@ -27,16 +27,11 @@ import type { ProbedMember } from './reachability.ts';
 import { listRestoreNotes } from './restore-note.ts';
 import type { Note } from '../ops/problem.ts';
 import { stopVerdictOf, type StopVerdict } from './stop-verdict.ts';
-import {
-  OLD_CONFIG_FILE,
-  readSettings,
-  SETTINGS_FILE,
-  SettingsError,
-  type NodeSettings,
-} from '../folder/settings.ts';
+import { readSettings, SETTINGS_FILE, SettingsError, type NodeSettings } from '../folder/settings.ts';
 import { describeLoss, findLosses, readLoss } from '../devices/loss.ts';
 import { findDamagedFiles } from '../devices/spare-files.ts';
 import { QUICK_PAGES } from '../devices/usage-repair.ts';
+import { hasConfigFile } from '../../migrations/nodes/pilots.ts';
 
 const REPLY_MS = 10_000;
 /** In a larger cluster, only this many members are contacted, unhealthy ones first. */
@@ -96,8 +91,7 @@ export async function statusOf(folder: string): Promise<NodeStatus> {
     );
   let settings: NodeSettings | null = null;
   try {
-    // A folder of an earlier `watershed live` has no node.yaml until its next start.
-    if (!existsSync(join(folder, OLD_CONFIG_FILE))) settings = readSettings(folder);
+    if (!hasConfigFile(folder)) settings = readSettings(folder);
   } catch (error) {
     if (!(error instanceof SettingsError) || !existsSync(join(folder, SETTINGS_FILE))) throw error;
     fail('settings', error.message, 'Correct the file. The node cannot start with it.');

@@ -2,7 +2,7 @@
 import { fork, type ChildProcess } from 'node:child_process';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { findProgram } from '../base/fresh-build.ts';
+import { findProgram } from '../base/programs.ts';
 import { isFile } from './model-folder.ts';
 import { UnsupportedModel } from './model.ts';
 import type { Vocabulary } from './prompt-encoder.ts';
@@ -95,9 +95,8 @@ export class IsolatedTokenizer {
   async #spawn(): Promise<Vocabulary> {
     if (this.#isClosed) throw new Error('the model was unloaded');
     const program = fileURLToPath(findProgram('inference/tokenizer-process'));
-    const loader = program.endsWith('.ts') ? ['--import', import.meta.resolve('tsx/esm')] : [];
     const child = fork(program, {
-      execArgv: [...loader, `--max-old-space-size=${this.#limits.heapMib}`],
+      execArgv: [`--max-old-space-size=${this.#limits.heapMib}`],
       serialization: 'advanced',
       stdio: ['ignore', 'ignore', 'ignore', 'ipc'],
     });

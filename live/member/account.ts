@@ -22,7 +22,8 @@ import { showOwnData } from './own-data.ts';
 import { DAY_US, eraseFiles, type Session } from './session.ts';
 import { describeOperators, describeTheft } from './standing.ts';
 import { saveRecoveryFile } from './welcome.ts';
-import { counted, formatDate } from './wording.ts';
+import { formatDate } from './wording.ts';
+import { counted } from '../../formats/quantity-text.ts';
 
 const STATUSES: Readonly<Record<ListedKey['status'], string>> = {
   active: 'Active',

@@ -31,7 +31,8 @@ import type { Session } from './session.ts';
 import type { Tasks } from './tasks.ts';
 import { withBatchProgress } from './transfers.ts';
 import { checkSize, MAX_FILE_BYTES } from './uploads.ts';
-import { counted, describeError, describeRegion, describeVersion, formatSize } from './wording.ts';
+import { describeError, describeRegion, describeVersion } from './wording.ts';
+import { formatBytes, counted } from '../../formats/quantity-text.ts';
 
 /** More than encryption adds to the largest file. */
 const OVERHEAD_BYTES = 4_000;
@@ -59,7 +60,7 @@ export async function uploadForm(
     fileButton('Upload files', upload, { multiple: true }, 'primary'),
     fileButton('Upload a folder', upload, { webkitdirectory: true }),
     field('Store new files', place),
-    note(`Up to ${formatSize(limit)} per file. Each file is encrypted with a key that the service holds.`),
+    note(`Up to ${formatBytes(limit)} per file. Each file is encrypted with a key that the service holds.`),
   );
 }
 

@@ -33,7 +33,8 @@ import {
   stack,
 } from './elements.ts';
 import type { Session } from './session.ts';
-import { counted, formatDate } from './wording.ts';
+import { formatDate } from './wording.ts';
+import { counted } from '../../formats/quantity-text.ts';
 
 const MAX_MONTHS = 120;
 /** The page handles input after checking this many signatures. */

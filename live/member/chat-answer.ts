@@ -11,7 +11,8 @@ import { readReceipt } from '../client/receipts.ts';
 import { askTrimming, splitReasoning, type Prompt } from './chat-prompt.ts';
 import { isRefused, type Turn } from './conversations.ts';
 import { dropOldReceipts, type Session } from './session.ts';
-import { counted, describeError, describeRegion } from './wording.ts';
+import { describeError, describeRegion } from './wording.ts';
+import { counted } from '../../formats/quantity-text.ts';
 
 /** Answers have no token limit, so they are sampled: greedy decoding makes small and reasoning models repeat themselves. */
 const TERMS = { maxTokens: 0, temperature: 0.6, minTrust: 'community', stream: true };

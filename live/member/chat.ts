@@ -18,7 +18,8 @@ import {
   stack,
 } from './elements.ts';
 import { FOLDER, type Session } from './session.ts';
-import { counted, formatDate } from './wording.ts';
+import { formatDate } from './wording.ts';
+import { counted } from '../../formats/quantity-text.ts';
 
 const LAST_MODEL = `${FOLDER}/model`;
 /** How often a streaming answer is redrawn and stored. */

@@ -10,7 +10,8 @@ import { describeTariff } from '../client/tariff-text.ts';
 import type { VoucherTerms } from '../client/vouchers.ts';
 import { card, element, list, loaded, note, paragraph, problem, screen, stack } from './elements.ts';
 import type { Session } from './session.ts';
-import { counted, describeRegion, formatDate } from './wording.ts';
+import { describeRegion, formatDate } from './wording.ts';
+import { counted } from '../../formats/quantity-text.ts';
 
 const INVALID = 'Some decisions are invalid or contradict each other. Tell your operator.';
 const RESULTS = {

@@ -1,5 +1,6 @@
 /** The page's building blocks. Strings always become text, never markup. */
-import { counted, describeError } from './wording.ts';
+import { describeError } from './wording.ts';
+import { counted } from '../../formats/quantity-text.ts';
 
 export type Child = Node | string | false;
 /** An action's result is shown below its button. */

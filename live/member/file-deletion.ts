@@ -25,7 +25,8 @@ import { showGaps } from './file-states.ts';
 import type { Session } from './session.ts';
 import type { Tasks } from './tasks.ts';
 import { withBatchProgress } from './transfers.ts';
-import { counted, formatDate, formatSize } from './wording.ts';
+import { formatDate } from './wording.ts';
+import { formatBytes, counted } from '../../formats/quantity-text.ts';
 
 /** Lists the selection again first, so that the question covers other devices' changes. */
 export function deleteSelection(
@@ -53,7 +54,7 @@ export function deleteSelection(
 
 function questionFor(part: Library, folders: readonly string[]): string {
   const living = part.pods.filter(({ policy }) => policy !== null);
-  const size = formatSize(part.usedBytes);
+  const size = formatBytes(part.usedBytes);
   const files = `${counted(living.length, 'file')} (${size})`;
   const named = folders.length === 1 ? `the folder ${folders[0]}` : counted(folders.length, 'folder');
   let subject = living.length === 1 ? `${living[0].path} (${size})` : files;

@@ -31,7 +31,8 @@ import { findSharingBan } from './standing.ts';
 import type { Tasks } from './tasks.ts';
 import { transfer } from './transfers.ts';
 import { finishUpload, renameFile, replaceFile, type NamedPod } from './uploads.ts';
-import { describeRegion, formatDate, formatSize } from './wording.ts';
+import { describeRegion, formatDate } from './wording.ts';
+import { formatBytes } from '../../formats/quantity-text.ts';
 
 export interface FilesTab {
   readonly session: Session;
@@ -115,7 +116,7 @@ function runWrite({ session, tasks }: FilesTab, number: number, write: (show: Sh
 
 function describeFile({ type, sizeBytes, modifiedMs }: StoredFile): string {
   const changed = modifiedMs !== undefined && `last changed ${formatDate(modifiedMs * 1_000)}`;
-  return [formatSize(sizeBytes), type, changed].filter(Boolean).join(', ');
+  return [formatBytes(sizeBytes), type, changed].filter(Boolean).join(', ');
 }
 
 function showTools(tab: FilesTab, pod: NamedPod): HTMLElement {
@@ -144,7 +145,7 @@ async function showPlaces(owner: PodOwner, number: number): Promise<Child> {
   const places = (await owner.where(number)).flatMap(
     ({ host, isSilent, region, sizes, isOpen, isQuarantined, isDamaged }) => {
       if (isSilent) return [`${host} does not answer, and may have a copy`];
-      const size = formatSize(sizes.reduce((sum, one) => sum + one, 0));
+      const size = formatBytes(sizes.reduce((sum, one) => sum + one, 0));
       const state = `${isOpen ? 'not encrypted' : 'encrypted'}${isQuarantined ? ', unavailable for now' : ''}${isDamaged ? ', damaged' : ''}`;
       return sizes.length === 0 ? [] : [`${describeRegion(region)}, on ${host}: ${size}, ${state}`];
     },

@@ -11,7 +11,7 @@ import { showGaps, WARNINGS } from './file-states.ts';
 import { selectionOf, type Row } from './file-tree.ts';
 import type { Session } from './session.ts';
 import { withBatchProgress } from './transfers.ts';
-import { counted } from './wording.ts';
+import { counted } from '../../formats/quantity-text.ts';
 
 /** Starts a series of ZIP files. `close` saves the last one, and returns a note on where to find them. */
 export async function openZip(stem: string) {

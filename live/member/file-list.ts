@@ -4,7 +4,7 @@ import type { Library, LibraryPod } from '../client/pod-library.ts';
 import { button, element, note, paragraph, stack } from './elements.ts';
 import { iconButton, showRow } from './file-row.ts';
 import { FileTree, type Row } from './file-tree.ts';
-import { counted, formatSize } from './wording.ts';
+import { formatBytes, counted, formatNumber } from '../../formats/quantity-text.ts';
 
 const FIRST_ROWS = 100;
 const MORE_ROWS = 500;
@@ -178,10 +178,10 @@ export class FileList {
     const { rows, selected, tree } = this;
     const total = counted(tree.size, 'file');
     const isComplete = this.library?.gaps.length === 0;
-    const used = `${isComplete ? '' : 'At least '}${formatSize(this.library?.usedBytes ?? 0)} used by ${total} in total`;
-    const found = `Found ${rows.length.toLocaleString('en')} of ${total}`;
+    const used = `${isComplete ? '' : 'At least '}${formatBytes(this.library?.usedBytes ?? 0)} used by ${total} in total`;
+    const found = `Found ${formatNumber(rows.length)} of ${total}`;
     this.summary.textContent =
-      selected.size > 0 ? `${selected.size.toLocaleString('en')} selected` : this.isSearching ? found : used;
+      selected.size > 0 ? `${formatNumber(selected.size)} selected` : this.isSearching ? found : used;
     this.empty.textContent = tree.size === 0 && isComplete ? 'You have no files here.' : '';
     this.all.checked = selected.size > 0 && selected.size === rows.length;
     this.all.indeterminate = selected.size > 0 && !this.all.checked;

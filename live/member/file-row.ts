@@ -3,7 +3,8 @@ import { usedBytesOf } from '../client/pod-library.ts';
 import { element, type Child } from './elements.ts';
 import { WARNINGS } from './file-states.ts';
 import { isFolder, type Row } from './file-tree.ts';
-import { counted, formatDate, formatSize } from './wording.ts';
+import { formatDate } from './wording.ts';
+import { formatBytes, counted, formatNumber } from '../../formats/quantity-text.ts';
 
 const SVG = 'http://www.w3.org/2000/svg';
 const ICONS = {
@@ -58,7 +59,7 @@ export function showRow(row: Row, view: RowView): HTMLElement {
     opener,
     showWarning(row),
     element('span', { className: 'note date' }, isFolder(row) ? counted(pods.length, 'file') : dateOf(row)),
-    element('span', { className: 'note size' }, formatSize(usedBytesOf(pods))),
+    element('span', { className: 'note size' }, formatBytes(usedBytesOf(pods))),
     Object.assign(iconButton('download', `Download ${title}`, view.onDownload), { id: `download-${id}` }),
     Object.assign(iconButton('delete', `Delete ${title}`, view.onDelete), { id: `delete-${id}` }),
   );
@@ -97,7 +98,7 @@ function showWarning(row: Row): Child {
       return element(
         'span',
         { className: 'warning' },
-        isFolder(row) ? `${count.toLocaleString('en')} ${label}` : label,
+        isFolder(row) ? `${formatNumber(count)} ${label}` : label,
       );
   }
   return false;

@@ -7,7 +7,7 @@ import { describeDeletion } from './file-deletion.ts';
 import { describeDownload, openZip } from './file-download.ts';
 import { FOLDER, type Session } from './session.ts';
 import { isTransferring, withBatchProgress } from './transfers.ts';
-import { counted, formatSize } from './wording.ts';
+import { formatBytes, counted } from '../../formats/quantity-text.ts';
 
 let isBusy = false;
 
@@ -53,7 +53,7 @@ async function downloadAll({ client, owner }: Session, show: Show): Promise<Chil
 async function deleteAll({ owner, records, files }: Session, show: Show): Promise<Child> {
   const library = await listLibrary(owner, records);
   const count = countLiving(library);
-  const question = `Delete your ${counted(count, 'file')} (${formatSize(library.usedBytes)}) everywhere? This cannot be undone, so download your data first. Your account and chats stay.`;
+  const question = `Delete your ${counted(count, 'file')} (${formatBytes(library.usedBytes)}) everywhere? This cannot be undone, so download your data first. Your account and chats stay.`;
   if (count > 0 && !confirm(question)) return false;
   const deletion = withBatchProgress(show, (options) => deleteLibrary(owner, records, library, options));
   return describeDeletion(await deletion.finally(() => files.invalidate()));

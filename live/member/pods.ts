@@ -23,12 +23,13 @@ import { isFolder, isNameless, selectionOf } from './file-tree.ts';
 import type { Session } from './session.ts';
 import { sharedFileForm } from './sharing.ts';
 import { Tasks } from './tasks.ts';
-import { counted, describeError, formatDate } from './wording.ts';
+import { describeError, formatDate } from './wording.ts';
+import { counted, formatNumber } from '../../formats/quantity-text.ts';
 
 export function showPods(session: Session): HTMLElement {
   const tasks = new Tasks();
   const progress = paragraph('', 'note listed');
-  session.files.onListed = (count) => (progress.textContent = `Listed ${count.toLocaleString('en')} so far…`);
+  session.files.onListed = (count) => (progress.textContent = `Listed ${formatNumber(count)} so far…`);
   session.files.onChange = () => progress.replaceChildren();
   const content = loaded(async () => {
     const [standing] = await Promise.all([

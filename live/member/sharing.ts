@@ -29,7 +29,8 @@ import {
 } from './elements.ts';
 import { DAY_US, FOLDER } from './session.ts';
 import { receive, transfer } from './transfers.ts';
-import { counted, formatDate } from './wording.ts';
+import { formatDate } from './wording.ts';
+import { counted } from '../../formats/quantity-text.ts';
 
 const MAX_PURPOSE_BYTES = 128;
 

@@ -2,7 +2,7 @@
 import type { BatchOptions } from '../client/file-batch.ts';
 import type { OpenVersion, TransferOptions, TransferProgress } from '../client/pod-responses.ts';
 import { button, element, note, stack, type Show } from './elements.ts';
-import { counted, formatSize } from './wording.ts';
+import { formatBytes, counted, formatNumber } from '../../formats/quantity-text.ts';
 
 const PHASES: Readonly<Record<TransferProgress['phase'], string>> = {
   hashing: 'Preparing',
@@ -23,7 +23,7 @@ export function transfer<T>(show: Show, run: (options: TransferOptions) => Promi
       signal.throwIfAborted();
       update(
         bytes / totalBytes,
-        `${PHASES[phase]} ${bytes === 0 ? '' : `${formatSize(bytes)} of `}${formatSize(totalBytes)}…`,
+        `${PHASES[phase]} ${bytes === 0 ? '' : `${formatBytes(bytes)} of `}${formatBytes(totalBytes)}…`,
       );
     };
     return run({ onProgress, signal });
@@ -37,7 +37,7 @@ export function withBatchProgress<T>(show: Show, run: (options: BatchOptions) =>
       onProgress: ({ files, totalFiles, bytes, totalBytes }) =>
         update(
           (bytes + files) / (totalBytes + totalFiles),
-          `${files.toLocaleString('en')} of ${counted(totalFiles, 'file')}, ${formatSize(bytes)} of ${formatSize(totalBytes)}…`,
+          `${formatNumber(files)} of ${counted(totalFiles, 'file')}, ${formatBytes(bytes)} of ${formatBytes(totalBytes)}…`,
         ),
     }),
   );

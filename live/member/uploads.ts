@@ -7,7 +7,8 @@ import type { TransferOptions } from '../client/pod-responses.ts';
 import { paragraph, type Child, type Show } from './elements.ts';
 import type { Session } from './session.ts';
 import { receive, transfer } from './transfers.ts';
-import { describeVersion, formatSize } from './wording.ts';
+import { describeVersion } from './wording.ts';
+import { formatBytes } from '../../formats/quantity-text.ts';
 
 export const MAX_FILE_BYTES = 100e6;
 
@@ -15,7 +16,7 @@ export const MAX_FILE_BYTES = 100e6;
 export type NamedPod = RecordedPod & { readonly folder?: string };
 
 export function checkSize({ name, size }: File, limit = MAX_FILE_BYTES): void {
-  if (size > limit) throw new Error(`${name} is too large. Choose a file of at most ${formatSize(limit)}.`);
+  if (size > limit) throw new Error(`${name} is too large. Choose a file of at most ${formatBytes(limit)}.`);
 }
 
 function readName(text: string): string {

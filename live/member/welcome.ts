@@ -19,7 +19,8 @@ import {
 } from './elements.ts';
 import { eraseFiles, FOLDER, Session, STAGE } from './session.ts';
 import { describeOperators } from './standing.ts';
-import { counted, formatDate } from './wording.ts';
+import { formatDate } from './wording.ts';
+import { counted } from '../../formats/quantity-text.ts';
 
 /** More than the largest recovery file, so that a video chosen by mistake is not read whole. */
 const MAX_RECOVERY_BYTES = 8_000_000;

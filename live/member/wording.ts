@@ -1,5 +1,6 @@
 /** Plain wording for errors, places, dates and counts. */
 import { GatewayRefused } from '../client/gateway-calls.ts';
+import { counted } from '../../formats/quantity-text.ts';
 
 const STORAGE_FULL = "The service's storage is full. Delete some files, or ask your operator for more space.";
 const DATE_FORMAT = new Intl.DateTimeFormat('en-GB', { dateStyle: 'medium', timeStyle: 'short' });
@@ -86,15 +87,4 @@ export function describeVersion({
   modifiedMs: number;
 }): string {
   return `${counted(sizeBytes, 'byte')}, changed ${formatDate(modifiedMs * 1_000)}`;
-}
-
-/** Rounds down, so that a file of the size shown as a limit fits. */
-export function formatSize(bytes: number): string {
-  if (bytes < 1e3) return counted(bytes, 'byte');
-  if (bytes >= 1e9) return `${Math.floor(bytes / 1e7) / 100} GB`;
-  return bytes < 1e6 ? `${Math.floor(bytes / 1e3)} kB` : `${Math.floor(bytes / 1e5) / 10} MB`;
-}
-
-export function counted(count: number, noun: string): string {
-  return `${count.toLocaleString('en')} ${noun}${count === 1 ? '' : 's'}`;
 }

@@ -1,6 +1,7 @@
 /** Reads the licence and the base model from a model card's metadata, which the hub calls `cardData`. */
 import { readFileSync, statSync } from 'node:fs';
 import { parseDocument } from 'yaml';
+import { decodeLoosely } from '../../formats/text-encoding.ts';
 
 export interface ModelCard {
   readonly licence?: string;
@@ -29,12 +30,9 @@ export function parseCardData(data: unknown): ModelCard {
 export function readModelCard(path: string): ModelCard {
   const stats = statSync(path, { throwIfNoEntry: false });
   if (stats?.isFile() !== true || stats.size > MAX_CARD_BYTES) return {};
-  const bytes = readFileSync(path);
-  const mark = bytes.toString('hex', 0, 2);
-  const text = new TextDecoder(mark === 'fffe' ? 'utf-16le' : mark === 'feff' ? 'utf-16be' : 'utf-8').decode(
-    bytes,
-  );
-  const lines = text.trimStart().split(/\r\n?|\n/);
+  const lines = decodeLoosely(readFileSync(path))
+    .trimStart()
+    .split(/\r\n?|\n/);
   const end = lines.findIndex((line, i) => i > 0 && line.trimEnd() === '---');
   if (lines[0]!.trimEnd() !== '---' || end < 0) return {};
   try {

@@ -107,7 +107,7 @@ export function writeNodeConfig(config: NodeConfig, ids: Ids): unknown {
 /** Throws JsonError with the path of the bad field. */
 export function readNodeConfig(json: unknown, ids: Ids): NodeConfig {
   const fields = fieldsOf(json, 'node');
-  // Configurations from earlier versions lack the newer parameters.
+  // A configuration may omit parameters.
   const parameters = { ...DEFAULT_PARAMETERS, ...fieldsOf(fields['parameters'], 'node.parameters') };
   const { upstreams, obeysOperators, isQueueElastic, ...others } = fields;
   const config = {

@@ -4,20 +4,17 @@ import { PARAMETERS } from '../../core/schema/parameters.ts';
 import type { LimitUsage, SpaceUsage } from '../node/pod-usage.ts';
 import type { ClusterView } from './cluster-view.ts';
 import { error, warning, type Problem } from './problem.ts';
+import { formatBytes, formatNumber } from '../../formats/quantity-text.ts';
 
 const WARNING_SHARE = 0.8;
 const NOUNS = { living: 'files', deleted: 'deleted files' } as const;
 
 export function describeLimit({ counts, used, most }: LimitUsage): string {
-  return `${used.toLocaleString('en-US')} of at most ${most.toLocaleString('en-US')} ${NOUNS[counts]}`;
+  return `${formatNumber(used)} of at most ${formatNumber(most)} ${NOUNS[counts]}`;
 }
 
 export function describeSpace({ used, most }: SpaceUsage): string {
-  return `${sizeText(used)} of ${sizeText(most)}`;
-}
-
-function sizeText(bytes: number): string {
-  return bytes < 1e9 ? `${Math.round(bytes / 1e5) / 10} MB` : `${Math.round(bytes / 1e8) / 10} GB`;
+  return `${formatBytes(used)} of ${formatBytes(most)}`;
 }
 
 export function* checkPodLimits({ members }: ClusterView): Generator<Problem> {
@@ -50,7 +47,7 @@ function* checkLimit(limit: LimitUsage, remedy: string): Generator<Problem> {
       remedy,
     );
   else if (mostOfOneOwner >= WARNING_SHARE * share) {
-    const left = (share - mostOfOneOwner).toLocaleString('en-US');
+    const left = formatNumber(share - mostOfOneOwner);
     yield warning('replicas', `${total} One member's share has room for only ${left} more.`, remedy);
   } else if (used >= WARNING_SHARE * most)
     yield warning('replicas', `${total} At the limit, members cannot add files.`, remedy);
@@ -70,7 +67,7 @@ function* checkSpace(name: string, space: SpaceUsage): Generator<Problem> {
     yield warn('At least one member has used up their share, and cannot add files there.');
   else if (mostOfOneOwner >= WARNING_SHARE * share) {
     const left = Math.min(share - mostOfOneOwner, Math.max(0, most - used));
-    yield warn(`One member's share has room for only ${sizeText(left)} more.`);
+    yield warn(`One member's share has room for only ${formatBytes(left)} more.`);
   } else if (used >= WARNING_SHARE * most) yield warn('It refuses files that do not fit.');
 }
 

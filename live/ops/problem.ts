@@ -1,5 +1,6 @@
 /** One finding of the diagnosis. `node status`, the metrics and the dashboard show the same findings. */
 import type { Finding } from '../../formats/problem-groups.ts';
+import { formatNumber } from '../../formats/quantity-text.ts';
 
 export const AREAS = [
   'process',
@@ -76,7 +77,7 @@ export function shellWord(word: string): string {
 }
 
 export function podsText(count: number): string {
-  return `${count.toLocaleString('en-US')} ${count === 1 ? 'pod' : 'pods'}`;
+  return `${formatNumber(count)} ${count === 1 ? 'pod' : 'pods'}`;
 }
 
 const MAX_LISTED = 5;

@@ -13,7 +13,7 @@ import type { ResolvedScenario } from '../../sim/scenario/resolved.ts';
 import type { FrameSource } from '../../viz/data/frame-source.ts';
 import { isFull } from '../base/durable-file.ts';
 import { removeFederationFile, writeFederationFile } from './federation-file.ts';
-import { lockFolder } from '../base/folder-lock.ts';
+import { lockFolder } from '../base/lock.ts';
 import { LiveMoney } from '../recording/live-money.ts';
 import { FRAME_PERIOD_MS, LiveRecorder } from '../recording/live-recorder.ts';
 import { SessionWriter } from '../recording/session-writer.ts';

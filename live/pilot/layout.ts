@@ -1,5 +1,4 @@
 /** Prepares an ordinary node folder for each node of a scenario: its key, node.yaml, documents and board. */
-import { rmSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { suppliedDocumentsOf } from '../../core/board/supply.ts';
 import { MAX_SEEDS } from '../../core/schema/admission-documents.ts';
@@ -20,7 +19,7 @@ import { writeState } from '../cluster/state-file.ts';
 import { JOURNAL_LIMITS } from '../devices/journal-ring.ts';
 import { withReserve } from '../devices/reserve.ts';
 import { writeDocuments, type Documents } from '../folder/documents.ts';
-import { OLD_CONFIG_FILE, SETTINGS_FILE } from '../folder/settings.ts';
+import { SETTINGS_FILE } from '../folder/settings.ts';
 import type { ModelLocation } from '../models/archive.ts';
 import type { Launch } from '../node/config.ts';
 import type { UpstreamEntry } from '../upstream/config.ts';
@@ -33,6 +32,7 @@ import { attestorFolder, signBoards, type PlannedNode } from './scenario-boards.
 import { reuseOrCreateVouch } from './scheduled-documents.ts';
 import { readStoredNode } from './stored-node.ts';
 import { repairFiles } from '../devices/spare-files.ts';
+import { removeConfigFile } from '../../migrations/nodes/pilots.ts';
 
 export interface LayoutOptions extends MachineOptions {
   /** The folder for the nodes' keys, state, journals and logs. It is created if needed. */
@@ -145,7 +145,7 @@ export async function layOut(scenario: ResolvedScenario, options: LayoutOptions)
       return reuseOrCreateVouch(wanted, stored.documents?.vouches ?? [], key, subject, ids, warn);
     });
     writeDocuments(folder, { ...documentsOf(node, nodes, board), vouches }, ids);
-    rmSync(join(folder, OLD_CONFIG_FILE), { force: true });
+    removeConfigFile(folder);
     return { spec, folder, id: key.id, url: userUrls[key.id]!, launch };
   });
 }
@@ -195,7 +195,7 @@ function documentsOf(
       .map((one) => ({ peer: one.draft.manifest.id, address: one.address }));
   const seeds = contactsOf(({ cluster }) => cluster === spec.cluster).slice(0, MAX_SEEDS);
   if (board === undefined) {
-    // The cluster records of earlier releases name no peer ports.
+    // A stored cluster record may name no peer ports.
     const seedBridges = contactsOf(
       ({ cluster, types }) => cluster !== spec.cluster && types.includes('bridge'),
     );

@@ -3,7 +3,7 @@ import { fork, type ChildProcess } from 'node:child_process';
 import { closeSync, existsSync, openSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { findProgram } from '../base/fresh-build.ts';
+import { findProgram } from '../base/programs.ts';
 import { USAGE_FILE } from '../devices/stored-format.ts';
 import { draftOf } from '../devices/usage-database.ts';
 import type { FromNode, ToNode } from './process-messages.ts';
@@ -32,7 +32,7 @@ export class NodeChild {
     const errors = openSync(join(folder, 'stderr.log'), 'w');
     const program = findProgram('pilot/node-process');
     this.child = fork(fileURLToPath(program), [folder, name], {
-      execArgv: program.pathname.endsWith('.ts') ? ['--import', import.meta.resolve('tsx/esm')] : [],
+      execArgv: [],
       stdio: ['ignore', errors, errors, 'ipc'],
     });
     closeSync(errors);

@@ -19,6 +19,7 @@ import { DAY_US } from '../../core/board/shapes.ts';
 import { formatTime } from '../client/times.ts';
 import { wallUs } from '../cluster/live-board.ts';
 import { RENEWAL_US } from './local-operators.ts';
+import { signingTimeOf, EARLIER_PEERING_START_US } from '../../migrations/nodes/pilots.ts';
 
 /** Receives a problem that does not prevent the start. */
 export type Warn = (problem: string) => void;
@@ -34,7 +35,7 @@ export function reuseOrDraftPeering(
   const what = `the peering of ${wanted.between.join(' and ')}`;
   const draftOf = (startWallUs: number, version: number, earliestUs = startWallUs - DAY_US): PeeringTerms => {
     const draft = mintPeering(wanted, { pure: ids, geneses, startWallUs, sign: () => '' }, version);
-    // With a start of 0, as earlier releases signed it, `cluster sign` would find half the lifetime over.
+    // With a start of 0, `cluster sign` would find half the lifetime over.
     return { ...draft, fromWallUs: draft.fromWallUs || earliestUs };
   };
   const [old] = signed
@@ -43,10 +44,9 @@ export function reuseOrDraftPeering(
   const version = Math.max(Date.now(), (old?.version ?? 0) + 1);
   const fresh = draftOf(version * 1_000, version);
   if (old === undefined || (wanted.untilUs === null && expiresSoon(old))) return fresh;
-  // Release 0.1.0 gave every peering version 1, so only the default expiry shows when it was signed.
-  const signedUs = old.version === 1 ? old.untilWallUs - NO_EXPIRY_US : old.version * 1_000;
+  const signedUs = signingTimeOf(old, NO_EXPIRY_US);
   const hash = peeringHash(ids, old);
-  const drafts = [draftOf(signedUs, old.version), draftOf(signedUs, old.version, 0)];
+  const drafts = [draftOf(signedUs, old.version), draftOf(signedUs, old.version, EARLIER_PEERING_START_US)];
   if (revoked.has(hash) || !drafts.some((draft) => peeringHash(ids, draft) === hash)) {
     warn(`${what} is signed again, with the terms in the scenario`);
     return fresh;

@@ -6,6 +6,7 @@
 import { unzipSync, zipSync, type ZipAttributes, type Zippable } from 'fflate';
 import { ArchiveError } from './archive-error.ts';
 import { MAX_ARCHIVE_BYTES, MAX_RESOURCES } from './limits.ts';
+import { EARLIER_ZIP_ATTRIBUTES } from '../../migrations/nodes/contents.ts';
 
 export type Files = ReadonlyMap<string, Uint8Array>;
 
@@ -56,8 +57,9 @@ export function unpackFiles(packed: Uint8Array): Files {
       : new ArchiveError(WHOLE_ARCHIVE, `is not a ZIP file: ${(error as Error).message}`);
   }
   const files = new Map(names.map((name) => [name, found[name]!]));
-  // Releases before 0.6.0 marked no entry.
-  const isCanonical = [UNIX_FILE, {}].some((mark) => Buffer.from(packFiles(files, mark)).equals(packed));
+  const isCanonical = [UNIX_FILE, EARLIER_ZIP_ATTRIBUTES].some((mark) =>
+    Buffer.from(packFiles(files, mark)).equals(packed),
+  );
   if (!isCanonical) throw new ArchiveError(WHOLE_ARCHIVE, STRAY_BYTES);
   return files;
 }

@@ -11,6 +11,7 @@ import { homedir } from 'node:os';
 import { dirname, join, resolve } from 'node:path';
 import type * as Yaml from 'yaml';
 import { MAX_MODELS, MAX_NAME_BYTES } from '../../core/schema/manifest.ts';
+import { createDecoder } from '../../formats/text-encoding.ts';
 
 const MODEL_TYPES = ['chat', 'completion', 'embedding'] as const;
 const SERVERS = ['generic', 'llama.cpp', 'vllm', 'ollama'] as const;
@@ -272,9 +273,7 @@ function parseFile(path: string): unknown {
 
 /** Decodes UTF-8, or UTF-16 with a byte-order mark as Windows PowerShell writes it. */
 function decode(bytes: Buffer): string {
-  const mark = bytes.toString('hex', 0, 2);
-  const encoding = mark === 'fffe' ? 'utf-16le' : mark === 'feff' ? 'utf-16be' : 'utf-8';
-  return new TextDecoder(encoding, { fatal: true }).decode(bytes);
+  return createDecoder(bytes).decode(bytes);
 }
 
 export function isLoopback(hostname: string): boolean {

@@ -6,7 +6,7 @@ import { hiddenOllama, MissingModel, parseObject, UpstreamError } from './errors
 
 type Server = UpstreamConfig['server'];
 
-/** Earlier releases ignore `truncate`, `shift` or `logprobs`. */
+/** Before this version, Ollama ignores `truncate`, `shift` or `logprobs`. */
 const MIN_OLLAMA = '0.12.11';
 const CLOUD_NAME = /:([^:/]*-|\s*)cloud\s*$/i;
 

@@ -330,7 +330,7 @@ export interface Fact {
   readonly isWiped?: boolean;
   /**
    * The other nodes considered, each with a reason. For `pod-placed`, `code` is `holder`, `region` (forbidden region),
-   * `away`, `left`, `later`, `unfit` or `idle`. Runs from older versions lack `code`.
+   * `away`, `left`, `later`, `unfit` or `idle`. A saved run may lack `code`.
    */
   readonly others: readonly { node: string; region: string; reason: string; code?: string }[];
 }

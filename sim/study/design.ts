@@ -1,7 +1,7 @@
 /** Reads an experimental design: a CSV file with a column for each `--set` path and a row for each variant. */
-import { readCsv, type CsvTable } from '../scenario/data/csv.ts';
-import { isNumber, numberColumn } from '../scenario/data/csv-numbers.ts';
-import { DataError, quoted } from '../scenario/data/data-error.ts';
+import { readCsv, type CsvTable } from '../../formats/csv/csv.ts';
+import { isNumber, numberColumn } from '../../formats/csv/csv-numbers.ts';
+import { DataError, quoted } from '../../formats/csv/data-error.ts';
 import { ScenarioError } from '../scenario/scenario-error.ts';
 import { parseChoice, type Setting } from '../scenario/settings.ts';
 import { BANDWIDTH, DURATION, parseGap, parseQuantity, RATE, SHARE, SIZE } from '../../formats/units.ts';

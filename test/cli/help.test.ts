@@ -70,65 +70,26 @@ describe('command-line help', () => {
     });
 });
 
-describe('renamed flags and commands', () => {
-  for (const [line, before, now] of [
-    ['ask hi --model m % a,b', '--at', '--federation'],
-    ['bill % x', '--at', '--federation'],
-    ['pod read diary % x', '--at', '--federation'],
-    ['pod hosts % x', '--at', '--federation'],
-    ['live a.yaml % x', '--dir', '--federation'],
-    ['model list % x', '--dir', '--federation'],
-    ['vote a yes % x', '--dir', '--federation'],
-    ['ledger % x pay abcd 1EUR', '--dir', '--federation'],
-    ['pod write diary % k', '--key', '--idempotency-key'],
-    ['pod agent a.json % k', '--key', '--idempotency-key'],
-    ['run a.yaml %', '--storm', '--random-faults'],
-    ['shrink a.yaml %', '--no-storm', '--no-random-faults'],
-    ['run a.yaml % pay', '--show', '--metrics'],
-    ['sweep a.yaml % pay', '--show', '--metrics'],
-    ['fuzz a.yaml %', '--keep', '--save-baseline'],
-    ['live a.yaml % 0', '--journals', '--journal-size'],
-    ['charter c.json % a % b', '--teller', '--validator'],
-    ['apply a.json --name A --key k % a', '--teller', '--validator'],
-    ['propose t % m=off', '--export', '--model-export'],
-    ['propose t % m@1=off', '--model', '--model-version'],
-    ['model publish m % eu uk', '--kept-in', '--replicate-in'],
-    ['model publish m %', '--no-point', '--no-promote'],
-    ['model revoke m 1 % 5', '--in', '--after'],
-    ['pod export diary % n-quads', '--form', '--format'],
-    ['ledger tariff % 5', '--jobs', '--local-jobs'],
-    ['ledger spend 1EUR jobs %', '--import', '--external'],
-    ['bill %', '--lines', '--itemise'],
-    ['receipts %', '--take', '--fetch'],
-  ])
-    it(`accepts ${before} as a hidden alias: ${line.replaceAll('%', now)}`, () => {
-      const parsed = parse(line.replaceAll('%', now));
-      expect(parse(line.replaceAll('%', before))).to.deep.equal(parsed);
-      const [, command] = listCommands(createProgram()).find(([path]) => path === parsed.path)!;
-      const property = before.replace(/^--(no-)?/, '').replace('-in', 'In');
-      expect(command.getOptionValue(property)).to.not.deep.equal(
-        (parsed.options as Record<string, unknown>)[property],
-      );
-      expect(helpOf(command)).to.include(`\n  ${now} `).and.not.include(`\n  ${before} `);
-    });
-
-  it('accepts the former names of commands', () => {
-    expect(parse('model point m 2')).to.deep.equal(parse('model promote m 2'));
-    expect(parse('pod carry a.zip url')).to.deep.equal(parse('pod upload a.zip url'));
-    expect(parse('pod withdraw diary')).to.deep.equal(parse('pod unshare diary'));
+describe('options', () => {
+  it('include no hidden ones', () => {
+    for (const [path, command] of listCommands(createProgram()))
+      expect(
+        command.options.filter(({ hidden }) => hidden).map(({ flags }) => flags),
+        path,
+      ).to.deep.equal([]);
   });
 
-  it('validates the value of an alias', () => {
-    expect(() => parse('pod export diary --form xml')).to.throw(/Allowed choices/);
+  it('do not take the path after --key as an idempotency key', () => {
+    expect(() => parse('pod write diary a.txt --key ./uma')).to.throw(/unknown option '--key'/);
   });
 
-  it('prefers either spelling of --federation to WATERSHED_AT', () => {
+  it('prefer --federation to WATERSHED_AT', () => {
     const saved = process.env['WATERSHED_AT'];
     process.env['WATERSHED_AT'] = 'env';
     try {
-      expect(parse('pod list').options).to.include({ at: 'env' });
-      expect(parse('pod list --at flag').options).to.include({ at: 'flag' });
-      expect(parse('decisions --federation flag').options).to.include({ dir: 'flag' });
+      expect(parse('pod list').options).to.include({ federation: 'env' });
+      expect(parse('pod list --federation flag').options).to.include({ federation: 'flag' });
+      expect(parse('decisions --federation flag').options).to.include({ federation: 'flag' });
     } finally {
       if (saved === undefined) delete process.env['WATERSHED_AT'];
       else process.env['WATERSHED_AT'] = saved;

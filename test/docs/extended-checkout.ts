@@ -10,6 +10,7 @@ const FOLDERS = [
   'core',
   'examples',
   'formats',
+  'library',
   'migrations',
   'scenarios',
   'sim',

@@ -43,7 +43,7 @@ describeLong('docs/guides/governance.md', function () {
       );
       // Shorten the voting period to keep the test fast.
       const quick = given.map((word) => (word === '1min' ? '6s' : word));
-      await program.parseAsync([...quick, '--dir', folder], { from: 'user' });
+      await program.parseAsync([...quick, '--federation', folder], { from: 'user' });
       expect(process.exitCode ?? 0, `${line}\n${output}`).to.equal(0);
       return output;
     } finally {

@@ -19,23 +19,26 @@ describe('decodeText', () => {
       expect(decodeText(bytes)).to.deep.equal({ text: TEXT });
   });
 
-  it('rejects other encodings, naming the encoding or the invalid line', () => {
+  it('rejects other encodings, naming the invalid line if there is one', () => {
     const errorOf = (bytes: Buffer) => decodeText(bytes);
     expect(errorOf(Buffer.from('a: 1\r\nb: 2\rabout: O\xf9 ?', 'latin1'))).to.deep.equal({
-      error: 'this is not UTF-8: line 3 has the byte F9, “ù” in Windows-1252',
+      error: 'this is not UTF-8: see line 3',
       line: 3,
     });
     expect(errorOf(Buffer.from('\n\x80', 'latin1'))).to.deep.equal({
-      error: 'this is not UTF-8: line 2 has the byte 80, “€” in Windows-1252',
+      error: 'this is not UTF-8: see line 2',
       line: 2,
     });
-    for (const [bytes, error] of [
-      [utf16(TEXT, false).subarray(2), 'this is UTF-16 without a byte-order mark'],
-      [utf16(TEXT, true).subarray(2), 'this is UTF-16 without a byte-order mark'],
-      [utf16(TEXT, false).subarray(0, 9), 'this begins as UTF-16LE and is cut short or damaged'],
-      [Buffer.from([0xff, 0xfe, 0, 0, 0x61, 0, 0, 0]), 'this is UTF-32'],
-      [Buffer.from([0x89, 0x50, 0x4e, 0x47, 0, 1, 2, 0xff]), 'this is a binary file'],
-    ] as const)
-      expect(errorOf(bytes)).to.deep.equal({ error, line: 0 });
+    for (const bytes of [
+      utf16(TEXT, false).subarray(2),
+      utf16(TEXT, true).subarray(2),
+      utf16(TEXT, false).subarray(0, 9),
+      Buffer.from([0xff, 0xfe, 0, 0, 0x61, 0, 0, 0]),
+      Buffer.from([0x89, 0x50, 0x4e, 0x47, 0, 1, 2, 0xff]),
+    ])
+      expect(errorOf(bytes)).to.deep.equal({
+        error: 'this is a binary file, or text in an unsupported encoding',
+        line: 0,
+      });
   });
 });

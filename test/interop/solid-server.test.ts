@@ -178,7 +178,7 @@ for (const language of LANGUAGES)
         expect(stderr.replace(/^watershed: building once …\n/, '')).to.equal('');
         return stdout.trimEnd().split('\n');
       };
-      const carried = run('carry', archive, url, '--web-id', ANN, '--reader', `${bob.id}=${BOB}`);
+      const carried = run('upload', archive, url, '--web-id', ANN, '--reader', `${bob.id}=${BOB}`);
       expect(carried.slice(0, 2)).to.deep.equal(['9 resources in Turtle, uploaded to', url]);
       expect(carried[2]).to.match(
         /^[0-9a-f]{12}… can read it; the server will not enforce the expiry on 2027-01-01$/,

@@ -21,13 +21,13 @@ describe('a model from the Hugging Face hub', () => {
     const folder = makeFolder();
     const federation = await startTwoClusters(folder);
     try {
-      const published = await runCommandLine(`model publish ${SOURCE} --regions eu --dir ~`, folder);
+      const published = await runCommandLine(`model publish ${SOURCE} --regions eu --federation ~`, folder);
       expect(published.output).to.contain('mean pooling, for up to 256 tokens');
       expect(published.code).to.equal(0);
-      const pulled = await runCommandLine(`model pull ${NAME} --node germany/compute --dir ~`, folder);
+      const pulled = await runCommandLine(`model pull ${NAME} --node germany/compute --federation ~`, folder);
       expect(pulled.code, pulled.output).to.equal(0);
       const { output } = await runCommandLine(
-        `model versions ${NAME} --node germany/compute --dir ~`,
+        `model versions ${NAME} --node germany/compute --federation ~`,
         folder,
       );
       expect(output).to.match(/licence apache-2\.0.* hf:Xenova\/all-MiniLM-L6-v2@[0-9a-f]{40}/);

@@ -81,7 +81,7 @@ for (const commit of COMMITS)
       cwd = unpack(commit);
       if (!isPilot) {
         const scenario = commit === '94c1fc3' ? 'pods-at-home.yaml' : 'village.yaml';
-        daemons.push(CURRENT.start(`live ${scenario} --dir live --port 0`, { cwd }));
+        daemons.push(CURRENT.start(`live ${scenario} --federation live --port 0`, { cwd }));
         await daemons[0].waitFor('Ctrl-C');
         return;
       }

@@ -70,7 +70,7 @@ export const STAGES: readonly Stage[] = [
     name: 'quick',
     isUntimed: true,
     patterns: [
-      '{bench,core,determinism,formats,fuzz-coverage,golden,mutation,spec,stages,support,tidy,viz}/**/*.test.ts',
+      '{bench,core,determinism,formats,fuzz-coverage,golden,migrations,mutation,spec,stages,support,tidy,viz}/**/*.test.ts',
       'cli/{help,connection/*,governance/*,simulation/scenario-commands,terminal/*}.test.ts',
       'compat/*.test.ts',
       'docs/{links,parameters,readme,run-files}.test.ts',

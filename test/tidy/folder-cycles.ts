@@ -7,6 +7,8 @@ export function findFolderCycle(sources: ReadonlyMap<string, string>): string[] 
   /** For each folder, the folders that it imports, each with one example. */
   const edges = new Map<string, Map<string, string>>();
   for (const [file, code] of sources) {
+    // Each layer calls its own part of migrations/, which lint confines to what that layer may import.
+    if (file.startsWith('migrations/')) continue;
     for (const target of listImports(file, code)) {
       const [from, to] = partingFolders(file, target);
       if (from !== to) edges.set(from, (edges.get(from) ?? new Map()).set(to, `${file} imports ${target}`));

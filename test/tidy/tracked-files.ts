@@ -3,7 +3,7 @@ import { existsSync, readdirSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { ROOT } from '../support/repository.ts';
 
-const SOURCE_FOLDERS = ['core', 'formats', 'migrations', 'sim', 'live', 'viz', 'cli'];
+const SOURCE_FOLDERS = ['core', 'formats', 'library', 'migrations', 'sim', 'live', 'viz', 'cli'];
 
 /** The entries at the top level of the repository, apart from dot-files. */
 export const TOP_LEVEL = [

@@ -4,10 +4,11 @@ import { FIRST_TARIFF } from '../../sim/aggregate/tariff-name.ts';
 import { listDecisions } from '../figures/aggregate-summary.ts';
 import { describeBasis, describeMisses } from '../figures/bill-basis.ts';
 import { countMembers, findFeatured } from '../figures/bills.ts';
-import { counted, formatNumber } from '../figures/chart.ts';
+import { counted } from '../figures/chart.ts';
 import { capitalize, listSome, quoteTariff, unnumbered } from '../figures/names.ts';
 import { findDecidingVote, votersOf, type Decision } from '../figures/tariff-decision.ts';
 import type { ExploredRun, PairedRuns } from './plan.ts';
+import { formatFigure } from '../../formats/quantity-text.ts';
 
 /** The runs that end with the same tariffs. */
 export interface Winner {
@@ -47,7 +48,7 @@ function describeWinner(winner: Winner, all: number): string {
   if (winner.isToday) return `${capitalize(winner.label)} stays ${share}.`;
   const changed = choices.filter(({ adopted }) => adopted !== null);
   const [members, less, more] = (['members', 'payLess', 'payMore'] as const).map((field) =>
-    formatNumber(
+    formatFigure(
       Math.round(
         sum(changed, (one) => sum(findFeatured(one).cohorts, (cohort) => cohort[field])) / winner.runs.length,
       ),
@@ -94,7 +95,7 @@ function describeVotes(runs: readonly ExploredRun[]): Decision | null {
   const example = runs.find((run) => listDecisions(run).length > 0);
   if (example === undefined) return null;
   const countOf = (test: (outcome: string) => boolean): string =>
-    formatNumber(mean(runs, ({ votes }) => sum(votes, ({ outcome }) => Number(test(outcome))))!);
+    formatFigure(mean(runs, ({ votes }) => sum(votes, ({ outcome }) => Number(test(outcome))))!);
   const passed = runs.flatMap(({ votes }) =>
     votes.filter(({ outcome }) => outcome === 'passed').map(({ proposal }) => unnumbered(proposal, votes)),
   );

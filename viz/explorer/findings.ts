@@ -2,7 +2,6 @@
 import { extent, groups, least, sort, sum } from 'd3-array';
 import type { Control } from '../../sim/scenario/resolve-explore.ts';
 import type { Shift } from '../../sim/study/denominators.ts';
-import { formatNumber } from '../figures/chart.ts';
 import { labelOfMetric } from '../figures/names.ts';
 import { leadWithShift } from '../figures/shifts.ts';
 import { explainChangedDemand } from './demand.ts';
@@ -28,6 +27,7 @@ import {
   type RunOutline,
   type Scan,
 } from './plan.ts';
+import { formatFigure } from '../../formats/quantity-text.ts';
 
 /** A sentence about a slider's range, and a position that shows it. */
 export interface RangeFinding {
@@ -83,7 +83,7 @@ export function nameMetric(name: string): { title: string; format: (value: numbe
   const [stem, ...unit] = labelOfMetric(name).split(', ');
   return {
     title: stem[0].toUpperCase() + stem.slice(1),
-    format: (value) => (value === undefined ? '–' : [formatNumber(value), ...unit].join('\u00a0')),
+    format: (value) => (value === undefined ? '–' : [formatFigure(value), ...unit].join('\u00a0')),
   };
 }
 
@@ -164,7 +164,7 @@ function describeLevy({ clusters, currency }: Plan, runs: readonly ExploredRun[]
     LIST.format(
       net
         .filter(({ paid }) => sign * paid > 0)
-        .map(({ label, paid }) => `${label} (${formatNumber(sign * paid)}\u00a0${currency} a month)`),
+        .map(({ label, paid }) => `${label} (${formatFigure(sign * paid)}\u00a0${currency} a month)`),
     ),
   );
   return [

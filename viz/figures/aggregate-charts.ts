@@ -6,7 +6,6 @@ import {
   AXIS_HEIGHT,
   bottomAxis,
   clip,
-  formatNumber,
   leftAxis,
   linearScale,
   marginOf,
@@ -28,6 +27,7 @@ import {
   type Quantity,
 } from './months.ts';
 import { ACCENT, EDGE, FAULT_COLOUR, INK, line, MUTED, node, text, type SvgNode } from './svg.ts';
+import { formatFigure } from '../../formats/quantity-text.ts';
 
 export interface AggregateRun extends AggregateResult {
   readonly kind: 'aggregate';
@@ -169,7 +169,7 @@ function drawBars(values: readonly (number | null)[], title: string, axis: strin
       height: Math.abs(y(0) - y(value ?? 0)),
       fill: ACCENT,
     }),
-    text(x(i), y(Math.max(0, value ?? 0)) - 5, value === null ? '–' : formatNumber(value), {
+    text(x(i), y(Math.max(0, value ?? 0)) - 5, value === null ? '–' : formatFigure(value), {
       'text-anchor': 'middle',
     }),
   ]);
@@ -225,7 +225,7 @@ export function votesChart({ votes, months, marks, assembly }: AggregateRun): Ch
     title: 'Votes in favour of each proposal',
     subtitle:
       `Yes votes as a share of yes and no votes, beside the share of all ${voters} who privately favour the proposal.` +
-      (drawn.length < counted.length ? ` These are the first ${formatNumber(drawn.length)} votes.` : ''),
+      (drawn.length < counted.length ? ` These are the first ${formatFigure(drawn.length)} votes.` : ''),
     draw: (width) => withMarkKey(draw(width), others),
     columns: ['month', 'body', 'proposal', 'outcome', 'yes', 'no', 'operators', 'wanted_by'],
     rows: counted.map((one) => [

@@ -6,11 +6,12 @@ import type { SettingDifference } from '../../sim/scenario/differences.ts';
 import type { Shift } from '../../sim/study/denominators.ts';
 import { lineChart, type AggregateRun } from './aggregate-charts.ts';
 import { describeDepartures, type Sentence } from './aggregate-summary.ts';
-import { counted, formatNumber, type Chart } from './chart.ts';
+import { counted, type Chart } from './chart.ts';
 import { combineMarks } from './mark-lanes.ts';
 import { byMonth, denominatorOf, findMonthlyShift, QUANTITIES, type Quantity } from './months.ts';
 import { listSome, unnumbered } from './names.ts';
 import { leadWithShift, noteShift } from './shifts.ts';
+import { formatFigure } from '../../formats/quantity-text.ts';
 
 export interface AggregatePair {
   readonly kind: 'pair';
@@ -60,7 +61,7 @@ function compare(runs: Pair<AggregateRun>, quantity: Quantity): (Sentence & { si
         )[0] ?? NaN,
     );
   const suffix = unit === '%' ? '\u00a0%' : unit === 'money' ? `\u00a0${runs[0].currency}` : '';
-  const format = (value: number): string => formatNumber(value) + suffix;
+  const format = (value: number): string => formatFigure(value) + suffix;
   const [a, b] = valuesIn();
   if (Number.isNaN(b - a) || format(a) === format(b)) return [];
   // Sums of money can be near zero, so their change is measured against the turnover.

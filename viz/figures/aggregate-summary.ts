@@ -3,10 +3,11 @@ import { greatest, groups, least, sum } from 'd3-array';
 import type { VoteRecord } from '../../sim/aggregate/records.ts';
 import type { AggregateResult } from '../../sim/aggregate/simulation.ts';
 import { byQuintile, hasSubscribers, hasUseSplit } from './aggregate-charts.ts';
-import { counted, formatNumber } from './chart.ts';
+import { counted } from './chart.ts';
 import { explainIncomes, hasIncomes } from './incomes.ts';
 import { describeTariffDecision, type Decision } from './tariff-decision.ts';
 import { describeVoteDecision } from './vote-decision.ts';
+import { formatFigure } from '../../formats/quantity-text.ts';
 
 export interface Sentence {
   readonly text: string;
@@ -22,7 +23,7 @@ export type Opening<Item = Sentence> = Readonly<Record<'what' | 'why' | 'also' |
 
 function percent(part: number, whole = 100): string {
   const value = (100 * part) / whole;
-  return `${formatNumber(value >= 10 && value < 99.9 ? Number(value.toFixed(1)) : value)}\u00a0%`;
+  return `${formatFigure(value >= 10 && value < 99.9 ? Number(value.toFixed(1)) : value)}\u00a0%`;
 }
 
 /** Returns the decision on tariffs, and then that of the other votes. Each is absent if there was none. */
@@ -91,7 +92,7 @@ export function describeDepartures({ events }: AggregateResult): string {
 
 /** Describes departures, dependence on the levy, and debts between clusters. */
 function describeClusters(run: AggregateResult): Sentence[] {
-  const money = (amount: number): string => `${formatNumber(amount)}\u00a0${run.currency}`;
+  const money = (amount: number): string => `${formatFigure(amount)}\u00a0${run.currency}`;
   const clusters = groups(run.months, ({ cluster }) => cluster).map(([name, own]) => ({
     name,
     received: sum(own, (one) => one.levyReceived),
@@ -162,14 +163,14 @@ function describeMoney({ months, currency, measurements }: AggregateResult): Sen
   );
   const trend =
     before === after
-      ? `stayed at ${formatNumber(after)}`
-      : `${after > before ? 'rose' : 'fell'} from ${formatNumber(before)} to ${formatNumber(after)}`;
+      ? `stayed at ${formatFigure(after)}`
+      : `${after > before ? 'rose' : 'fell'} from ${formatFigure(before)} to ${formatFigure(after)}`;
   const share = measurements.find(({ metric }) => metric.name === 'costs covered, %')?.value ?? null;
   const covered = share === null ? 'nothing was spent' : `revenue covered ${percent(share)} of costs`;
   const fund = sum(byMonth.at(-1)!, (one) => one.levyFund);
-  const unspent = fund >= 1 ? ` and ${formatNumber(fund)} ${currency} of unspent levy` : '';
+  const unspent = fund >= 1 ? ` and ${formatFigure(fund)} ${currency} of unspent levy` : '';
   const hasShrunk = after < 0.8 * before;
-  const cash = formatNumber(Math.round(sum(byMonth.at(-1)!, (one) => one.cash)));
+  const cash = formatFigure(Math.round(sum(byMonth.at(-1)!, (one) => one.cash)));
   return {
     text: `Subscribers ${trend}, ${covered}, and the clusters ended with ${cash} ${currency} in cash${unspent}.`,
     section: 'months',
@@ -200,7 +201,7 @@ function describeQuintiles(run: AggregateResult): Sentence[] {
 }
 
 function describeVerdict({ verdict, reasons }: AggregateResult): Sentence {
-  const more = reasons.length > 1 ? ` (and ${formatNumber(reasons.length - 1)} more)` : '';
+  const more = reasons.length > 1 ? ` (and ${formatFigure(reasons.length - 1)} more)` : '';
   const text = {
     pass: 'No check failed. Aggregate mode models months, so it does not test the protocols.',
     violated: `An invariant was violated: ${reasons[0]}${more}.`,

@@ -5,8 +5,8 @@ import type { EqualRevenueRecord } from '../../sim/aggregate/equal-revenue.ts';
 import type { ComparedTariff, TariffChoice } from '../../sim/aggregate/tariff-choices.ts';
 import { FIRST_TARIFF } from '../../sim/aggregate/tariff-name.ts';
 import { formatCents, orderTariffs } from './bills.ts';
-import { formatNumber } from './chart.ts';
 import { quoteTariff } from './names.ts';
+import { formatFigure } from '../../formats/quantity-text.ts';
 
 /** More misses than this are counted instead of told. */
 const MAX_MISSES = 3;
@@ -45,7 +45,7 @@ export function describeUnpaid(tariffs: readonly ComparedTariff[], currency: str
 /** Warns of members whose income gives a budget below today's bill. */
 export function describeLowIncomes(
   tariffs: readonly ComparedTariff[],
-  writeCount: WriteCount = (count) => formatNumber(count),
+  writeCount: WriteCount = (count) => formatFigure(count),
 ): string[] {
   const count = totalOf(tariffs, 'lowIncomes');
   if (count === 0) return [];
@@ -58,13 +58,13 @@ export function describeLowIncomes(
 export function describeUse(
   tariffs: readonly ComparedTariff[],
   currency: string,
-  writeCount: WriteCount = (count) => formatNumber(count),
+  writeCount: WriteCount = (count) => formatFigure(count),
 ): string {
   const total = (field: Exclude<keyof BillRecord, 'group'>): number => totalOf(tariffs, field);
   if (total('responding') === 0) return `${describeMonth(tariffs)}, at unchanged use.`;
   const more = total('payMoreAtSameUse');
   const who = more === 0 ? 'nobody' : writeCount(more, total('members'));
-  const bills = formatNumber(Math.round(total('billsAtSameUse')));
+  const bills = formatFigure(Math.round(total('billsAtSameUse')));
   return (
     `${describeMonth(tariffs)}, and assume that ${describeResponse(total('requestsBefore'), total('requestsAfter'))}. ` +
     `At unchanged use, ${who} would pay more, and the bills would add up to ${bills}\u00a0${currency} a month.`
@@ -75,7 +75,7 @@ function describeResponse(before: number, after: number): string {
   if (before === 0) return 'members start to send requests';
   const percent = Math.round(100 * Math.abs(after / before - 1));
   if (percent === 0) return 'requests change by less than 1\u00a0%';
-  return `requests ${after < before ? 'fall' : 'rise'} by ${formatNumber(percent)}\u00a0%`;
+  return `requests ${after < before ? 'fall' : 'rise'} by ${formatFigure(percent)}\u00a0%`;
 }
 
 /** Names the tariff whose revenue a search tried to match. */
@@ -95,7 +95,7 @@ export function describeMisses(choices: readonly TariffChoice[], currency: strin
   const misses = choices.flatMap((choice) =>
     orderTariffs(choice).flatMap(({ equalRevenue: found }) => {
       if (found === null || found.isReached) return [];
-      const [revenue, target] = [found.revenue, found.target].map((one) => formatNumber(Math.round(one)));
+      const [revenue, target] = [found.revenue, found.target].map((one) => formatFigure(Math.round(one)));
       const miss = describeMiss(choice, found, choices.length > 1 ? ` of ${choice.cluster}` : '');
       return `${miss} (${revenue} instead of ${target}\u00a0${currency} a month).`;
     }),

@@ -2,7 +2,7 @@
 import { greatest, groups, sum } from 'd3-array';
 import type { BillRecord } from '../../sim/aggregate/bill-comparison.ts';
 import type { ComparedTariff, TariffChoice, TariffPrices } from '../../sim/aggregate/tariff-choices.ts';
-import { formatNumber } from './chart.ts';
+import { formatFigure } from '../../formats/quantity-text.ts';
 
 export type Split = 'use' | 'group' | 'income';
 
@@ -129,7 +129,7 @@ export function describeSplit(split: Split, rows: readonly MeanBills[], currency
 
 /** Says whether a tariff raises or lowers the sum of the bills. */
 export function describeTotal({ members, before, after }: MeanBills, currency: string): string {
-  const [from, to] = [before, after].map((mean) => formatNumber(Math.round(members * mean)));
+  const [from, to] = [before, after].map((mean) => formatFigure(Math.round(members * mean)));
   return from === to
     ? `The sum of all bills stays at ${to}\u00a0${currency} a month.`
     : `The sum of all bills ${after > before ? 'rises' : 'falls'} from ${from} to ${to}\u00a0${currency} a month.`;
@@ -140,10 +140,10 @@ export function describePrices({ fixed, lifeline, blocks }: TariffPrices, curren
   const fee = `${PRICE.format(fixed)}\u00a0${currency} a month`;
   if (blocks.every(({ price }) => price === 0)) return `${fee}, with no charge for use`;
   const steps = blocks.map(({ upToTokens, price }, i) => {
-    const limit = upToTokens === null ? '' : ` up to ${formatNumber(upToTokens)} tokens`;
+    const limit = upToTokens === null ? '' : ` up to ${formatFigure(upToTokens)} tokens`;
     return `${PRICE.format(price)}\u00a0${currency}${i === 0 ? ' per 1,000 tokens' : ''}${limit}`;
   });
-  const free = lifeline === 0 ? '' : `; ${formatNumber(lifeline)} requests a day are free`;
+  const free = lifeline === 0 ? '' : `; ${formatFigure(lifeline)} requests a day are free`;
   return `${fee}, plus ${steps.join(', then ')}${free}`;
 }
 
@@ -162,12 +162,12 @@ export function listBillRows({ cohorts }: ComparedTariff, splits: readonly Split
       const { label, members, before, after } = roundToCents(meanBillsOf(cohorts, part));
       return [
         label,
-        formatNumber(members),
+        formatFigure(members),
         formatCents(before),
         formatCents(after),
         formatChange(after - before),
-        formatNumber(sumPart(cohorts, part, 'payMore')),
-        formatNumber(sumPart(cohorts, part, 'payLess')),
+        formatFigure(sumPart(cohorts, part, 'payMore')),
+        formatFigure(sumPart(cohorts, part, 'payLess')),
       ];
     });
 }

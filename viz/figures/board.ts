@@ -33,11 +33,12 @@ import {
   type Split,
 } from './bills.ts';
 import { isSafeAlone, selectSplits, selectTariffs, type Selection } from './board-selection.ts';
-import { counted, formatNumber } from './chart.ts';
+import { counted } from './chart.ts';
 import { isFew, maskCounts, MIN_MEMBERS } from './disclosure.ts';
 import { explainIncomes } from './incomes.ts';
 import { capitalize, quoteTariff, uncapitalize } from './names.ts';
 import { describeOtherVotes, describeOutcome, listSplits } from './tariff-decision.ts';
+import { formatFigure } from '../../formats/quantity-text.ts';
 
 export interface Board {
   readonly kind: 'board';
@@ -268,7 +269,7 @@ function describeOutlook(
   const last = own.at(-1);
   if (last === undefined) return [];
   const change = last.subscribers - own[0].subscribers;
-  const size = isFew(Math.abs(change)) ? `fewer than ${MIN_MEMBERS}` : formatNumber(Math.abs(change));
+  const size = isFew(Math.abs(change)) ? `fewer than ${MIN_MEMBERS}` : formatFigure(Math.abs(change));
   const members = isFew(last.subscribers)
     ? `fewer than ${MIN_MEMBERS} members remain`
     : `membership ${change === 0 ? 'is unchanged' : `has ${change < 0 ? 'fallen' : 'risen'} by ${size}`}`;
@@ -276,7 +277,7 @@ function describeOutlook(
   // Cash adds up the bills under the tariffs in force. Every comparison covers those under today's.
   const inForce = tariffs.filter(({ name }) => own.some(({ tariff }) => tariff === name));
   const isCashSafe = tariffs.some(isSafeAlone) && inForce.every(isSafeAlone);
-  const amount = `${formatNumber(Number(last.cash.toPrecision(2)))}\u00a0${currency}`;
+  const amount = `${formatFigure(Number(last.cash.toPrecision(2)))}\u00a0${currency}`;
   const cash = isCashSafe ? `, and cash stands at about ${amount}` : '';
   const closed = last.status === 'insolvent' ? ` ${capitalize(cluster)} has become insolvent.` : '';
   return [`After ${counted(last.month, 'month')}, ${under}${members}${cash}.${closed}`];

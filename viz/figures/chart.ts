@@ -1,6 +1,7 @@
 /** The parts that all figures share: scales, axes, legends and the text around a chart. */
 import { extent, nice, ticks } from 'd3-array';
 import { EDGE, line, MUTED, node, serialize, SURFACE, text, type SvgNode } from './svg.ts';
+import { formatFigure } from '../../formats/quantity-text.ts';
 
 export type Cell = string | number | boolean | null;
 
@@ -51,19 +52,12 @@ export function wrap(content: string, width: number, size = FONT_SIZE): string[]
   return lines;
 }
 
-/** Formats a number with at least three significant digits. */
-export function formatNumber(value: number): string {
-  const size = Math.abs(value);
-  const digits = size >= 10 ? { maximumFractionDigits: size >= 1_000 ? 0 : size >= 100 ? 1 : 2 } : null;
-  return (value + 0).toLocaleString('en', digits ?? { maximumSignificantDigits: 3 }).replace('-', '−');
-}
-
 export function counted(count: number, noun: string): string {
-  return `${formatNumber(count)} ${noun}${count === 1 ? '' : 's'}`;
+  return `${formatFigure(count)} ${noun}${count === 1 ? '' : 's'}`;
 }
 
 export function formatSigned(value: number): string {
-  return `${value > 0 ? '+' : ''}${formatNumber(value)}`;
+  return `${value > 0 ? '+' : ''}${formatFigure(value)}`;
 }
 
 export interface Scale {

@@ -7,6 +7,7 @@
 import { least, sum } from 'd3-array';
 import type { Population } from '../../sim/aggregate/bill-dependents.ts';
 import type { Part } from './bills.ts';
+import { formatNumber } from '../../formats/quantity-text.ts';
 
 export const MIN_MEMBERS = 5;
 
@@ -106,6 +107,6 @@ export function maskCounts(counts: readonly number[]): string[] {
   return counts.map((count, i) => {
     if (count === 0) return 'nobody';
     if (isMasked && i === largest) return 'the others';
-    return isFew(count) ? `fewer than ${MIN_MEMBERS}` : count.toLocaleString('en');
+    return isFew(count) ? `fewer than ${MIN_MEMBERS}` : formatNumber(count);
   });
 }

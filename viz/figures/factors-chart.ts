@@ -6,7 +6,6 @@ import {
   AXIS_HEIGHT,
   bottomAxis,
   clip,
-  formatNumber,
   leftAxis,
   linearScale,
   marginOf,
@@ -18,6 +17,7 @@ import {
 import { cellOf } from './heat-map.ts';
 import type { Factor, StudyData } from './study-data.ts';
 import { ACCENT, INK, line, MUTED, node, text, through, type SvgNode } from './svg.ts';
+import { formatFigure } from '../../formats/quantity-text.ts';
 
 const MAX_PANELS = 12;
 /** The trend line joins the means of at most this number of groups of variants. */
@@ -75,7 +75,7 @@ export function factorsChart(study: StudyData, metric: number): Chart {
     name: 'factors',
     title: `${name}: relation to each factor`,
     subtitle:
-      `Each panel shows ${formatNumber(variants.length)} variants, in which the other factors also vary. ρ is Spearman's ` +
+      `Each panel shows ${formatFigure(variants.length)} variants, in which the other factors also vary. ρ is Spearman's ` +
       'rank correlation. It is not a test, and it misses interactions and effects that change direction.' +
       (panels.length > MAX_PANELS
         ? ` These are the ${MAX_PANELS} strongest of ${panels.length} factors.`
@@ -138,7 +138,7 @@ function drawPanels(study: StudyData, name: string, panels: readonly Panel[], wi
     for (const { variant, ...point } of points) {
       const { label, levels } = study.variants[variant];
       const value = factor.levels[levels[study.factors.indexOf(factor)]].label;
-      const described = `${label} (${factor.label} = ${value}): mean ${formatNumber(point.y)}; first seed`;
+      const described = `${label} (${factor.label} = ${value}): mean ${formatFigure(point.y)}; first seed`;
       const target = { variant, run: 0, label: described, group, order: point.x };
       nodes.push({ ...dot(x(point.x), y(point.y)), target });
     }

@@ -1,10 +1,11 @@
 /** The means of a sweep as a grid: the first factor in rows, the second in columns, and a panel for any others. */
 import { extent, groups } from 'd3-array';
 import { labelOf } from '../../sim/study/metric.ts';
-import { clip, formatNumber, LINE_HEIGHT, widthOf, wrap, type Chart, type Drawing } from './chart.ts';
+import { clip, LINE_HEIGHT, widthOf, wrap, type Chart, type Drawing } from './chart.ts';
 import { formatMean } from './interval-charts.ts';
 import type { StudyData } from './study-data.ts';
 import { EDGE, MUTED, node, SURFACE, text, type SvgNode } from './svg.ts';
+import { formatFigure } from '../../formats/quantity-text.ts';
 
 const MAX_PANELS = 12;
 /** ColorBrewer's YlGnBu scale, whose lightness falls steadily. */
@@ -112,7 +113,7 @@ function drawPanels(study: StudyData, metric: number, panels: [string, number[]]
       const target = { variant, run: 0, label: described, group, order: levels[1] };
       nodes.push(runs.length === 0 ? cell : { ...cell, target });
       const star = effects[metric]?.isSignificant === true ? '*' : '';
-      const figure = mean === null ? '–' : `${formatNumber(mean)}${star}`;
+      const figure = mean === null ? '–' : `${formatFigure(mean)}${star}`;
       const fill = mean === null ? MUTED : share > 0.7 ? '#ffffff' : '#000000';
       const shown = cellHeight >= 14 && widthOf(figure) <= cellWidth ? figure : star;
       if (shown !== '')
@@ -137,7 +138,7 @@ function colourLegend(name: string, low: number, high: number, top: number, widt
   return [
     text(0, top + 10, clip(name, width), { fill: MUTED }),
     ...steps,
-    text(0, top + 41, formatNumber(low)),
-    text(240, top + 41, formatNumber(high), { 'text-anchor': 'end' }),
+    text(0, top + 41, formatFigure(low)),
+    text(240, top + 41, formatFigure(high), { 'text-anchor': 'end' }),
   ];
 }

@@ -5,7 +5,6 @@ import {
   bottomAxis,
   clip,
   counted,
-  formatNumber,
   formatSigned,
   LINE_HEIGHT,
   linearScale,
@@ -31,6 +30,7 @@ import {
   through,
   type SvgNode,
 } from './svg.ts';
+import { formatFigure } from '../../formats/quantity-text.ts';
 
 interface Row {
   readonly variant: number;
@@ -42,11 +42,11 @@ interface Row {
   readonly values: readonly (number | null)[];
 }
 
-export function formatMean(one: Mean | null, format = formatNumber): string {
+export function formatMean(one: Mean | null, format = formatFigure): string {
   if (one === null) return 'no value';
   const { mean, interval, count } = one;
   if (interval === null) return `${format(mean)} (${count === 1 ? 'one run' : 'all runs agree'})`;
-  return `${format(mean)} [${interval.map(formatNumber).join(', ')}]`;
+  return `${format(mean)} [${interval.map(formatFigure).join(', ')}]`;
 }
 
 export function formatP(p: number): string {
@@ -66,7 +66,7 @@ function choose(indexes: number[], valueOf: (i: number) => number | undefined): 
   if (indexes.length <= MAX_ROWS) return [indexes, ''];
   const sorted = indexes.filter((i) => valueOf(i) !== undefined).sort((a, b) => valueOf(b)! - valueOf(a)!);
   if (sorted.length <= 12) return [sorted, ''];
-  const note = ` These are the 6 highest and the 6 lowest of ${formatNumber(sorted.length)} variants, so chance exaggerates them.`;
+  const note = ` These are the 6 highest and the 6 lowest of ${formatFigure(sorted.length)} variants, so chance exaggerates them.`;
   return [[...sorted.slice(0, 6), ...sorted.slice(-6)], note];
 }
 
@@ -236,7 +236,7 @@ function drawRows(study: StudyData, rows: readonly Row[], width: number, style: 
       hasFailure ||= verdict !== 'pass';
       // Multiples of the golden ratio spread the dots evenly, and always in the same way.
       const jitter = ((run * 0.618034) % 1) * (height - 23);
-      const label = `${row.label}, seed ${seed}: ${formatNumber(value)}${verdict === 'pass' ? '' : ` (${verdict})`}`;
+      const label = `${row.label}, seed ${seed}: ${formatFigure(value)}${verdict === 'pass' ? '' : ` (${verdict})`}`;
       const target = { variant: row.variant, run, label, group, order: value };
       nodes.push({ ...runMark(x(value), top + 6 + jitter, verdict === 'pass'), target });
     }

@@ -1,6 +1,7 @@
 /** The wording of the denominator rule in sentences, tables and charts. */
 import { MIN_SHIFT, type Shift } from '../../sim/study/denominators.ts';
-import { formatNumber, type Chart } from './chart.ts';
+import { type Chart } from './chart.ts';
+import { formatFigure } from '../../formats/quantity-text.ts';
 
 export const SHIFT_MARK = '†';
 export const SHIFT_LEGEND = `${SHIFT_MARK} not like for like: the denominator changed by ${100 * MIN_SHIFT} % or more`;
@@ -8,7 +9,7 @@ export const SHIFT_LEGEND = `${SHIFT_MARK} not like for like: the denominator ch
 /** Returns a clause such as `“requests sent” falls from 147 to 65`. */
 export function describeShift({ per, from, to, isRange }: Shift): string {
   const direction = to > from ? 'rises' : 'falls';
-  return `“${per}” ${isRange ? 'ranges' : direction} from ${formatNumber(from)} to ${formatNumber(to)}`;
+  return `“${per}” ${isRange ? 'ranges' : direction} from ${formatFigure(from)} to ${formatFigure(to)}`;
 }
 
 /** Puts a changed denominator before a sentence about its ratio. */

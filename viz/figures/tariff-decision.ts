@@ -18,9 +18,10 @@ import {
   splitCohorts,
   type Split,
 } from './bills.ts';
-import { counted, formatNumber } from './chart.ts';
+import { counted } from './chart.ts';
 import { hasIncomes } from './incomes.ts';
 import { capitalize, listSome, quoteTariff, uncapitalize } from './names.ts';
+import { formatFigure } from '../../formats/quantity-text.ts';
 
 /** The sentences under "What happened" and "Why". */
 export interface Decision {
@@ -54,13 +55,13 @@ export function votersOf(choices: readonly TariffChoice[]): 'members' | 'operato
 }
 
 export function describeTally(winning: number, losing: number): string {
-  return `by ${counted(winning, 'vote')} to ${formatNumber(losing)}`;
+  return `by ${counted(winning, 'vote')} to ${formatFigure(losing)}`;
 }
 
 /** Describes a vote on a tariff that was not the one finally adopted. */
 function describeVote({ tariff, rival, outcome, yes, no, note }: TariffVote, hasTally: boolean): string {
   const name = quoteTariff(tariff);
-  const tally = hasTally ? `, with ${counted(yes, 'vote')} for it and ${formatNumber(no)} against` : '';
+  const tally = hasTally ? `, with ${counted(yes, 'vote')} for it and ${formatFigure(no)} against` : '';
   if (outcome === 'no quorum') return `the vote on ${name} missed the quorum`;
   if (outcome === 'not counted') return `the vote on ${name} was not counted, because ${note}`;
   if (outcome === 'rejected' && yes + no === 0) return `nobody voted for or against ${name}`;
@@ -114,7 +115,7 @@ function describeSupport(choice: TariffChoice): string[] {
   const vote = findDecidingVote(choice);
   if (vote === undefined || vote.wantedBy === null) return [];
   const { month, tariff, rival, wantedBy, operators, turnout, electorate } = vote;
-  const share = `${formatNumber(wantedBy)} of ${counted(operators, rival === null ? 'operator' : 'member')}`;
+  const share = `${formatFigure(wantedBy)} of ${counted(operators, rival === null ? 'operator' : 'member')}`;
   const stance =
     rival === null
       ? `privately favoured ${quoteTariff(tariff)}`
@@ -131,8 +132,8 @@ function describePayers(cohorts: readonly BillRecord[], under: string, isAdopted
   );
   const pay = (count: number): string => (!isAdopted ? 'would pay' : count === 1 ? 'pays' : 'pay');
   const same = members - more - less;
-  const rest = same === 0 ? '' : ` The other ${formatNumber(same)} ${pay(same)} the same.`;
-  return `Under ${under}, ${formatNumber(less)} of ${counted(members, 'member')} ${pay(less)} less than today, and ${formatNumber(more)} ${pay(more)} more.${rest}`;
+  const rest = same === 0 ? '' : ` The other ${formatFigure(same)} ${pay(same)} the same.`;
+  return `Under ${under}, ${formatFigure(less)} of ${counted(members, 'member')} ${pay(less)} less than today, and ${formatFigure(more)} ${pay(more)} more.${rest}`;
 }
 
 function describeBills(run: AggregateResult, cohorts: readonly BillRecord[]): string[] {

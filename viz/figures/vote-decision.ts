@@ -3,9 +3,10 @@ import { groups, sum } from 'd3-array';
 import type { RankedBallotRecord, VoteRecord } from '../../sim/aggregate/records.ts';
 import { describeMethod, describeSeats } from '../decisions/election-text.ts';
 import { describeAggregateTie } from '../decisions/election-ties.ts';
-import { counted, formatNumber } from './chart.ts';
+import { counted } from './chart.ts';
 import { capitalize, listSome, unnumbered } from './names.ts';
 import { describeTally, type Decision } from './tariff-decision.ts';
+import { formatFigure } from '../../formats/quantity-text.ts';
 
 const MAX_BODIES = 3;
 
@@ -34,16 +35,16 @@ function describeMotions(voters: string, votes: readonly VoteRecord[]): string {
     if (outcome === 'no quorum') return `${voters} missed the quorum on ${when}, so nothing changed.`;
     return outcome === 'passed'
       ? `${voters} adopted ${when}, ${describeTally(yes, no)}.`
-      : `${voters} rejected ${when}, with ${counted(yes, 'vote')} for it and ${formatNumber(no)} against.`;
+      : `${voters} rejected ${when}, with ${counted(yes, 'vote')} for it and ${formatFigure(no)} against.`;
   }
   const passed = votes.filter(isPassed).length;
   const all = counted(votes.length, 'proposal');
   const [name, ...others] = new Set(votes.map(({ proposal }) => unnumbered(proposal, votes)));
   if (others.length === 0)
-    return `${voters} adopted “${name}” in ${formatNumber(passed)} of ${counted(votes.length, 'vote')}.`;
+    return `${voters} adopted “${name}” in ${formatFigure(passed)} of ${counted(votes.length, 'vote')}.`;
   return passed === 0
     ? `${voters} adopted none of ${all}.`
-    : `${voters} adopted ${formatNumber(passed)} of ${all}: ${listProposals(votes, isPassed)}.`;
+    : `${voters} adopted ${formatFigure(passed)} of ${all}: ${listProposals(votes, isPassed)}.`;
 }
 
 function describeBody(body: string, votes: readonly VoteRecord[]): string[] {
@@ -65,7 +66,7 @@ function describeMajorities(votes: readonly VoteRecord[]): string[] {
   const isWanted = ({ wantedBy, operators }: VoteRecord): boolean => 2 * wantedBy! > operators;
   if (votes.length === 1)
     return [
-      `Of ${counted(known[0].operators, 'operator')}, ${formatNumber(known[0].wantedBy!)} privately favoured it.`,
+      `Of ${counted(known[0].operators, 'operator')}, ${formatFigure(known[0].wantedBy!)} privately favoured it.`,
     ];
   const captured = sum(known, (one) => Number(isPassed(one) && !isWanted(one)));
   const blocked = sum(known, (one) => Number(!isPassed(one) && isWanted(one)));

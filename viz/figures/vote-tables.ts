@@ -2,7 +2,7 @@
 import type { RankedBallotRecord, VoteRecord } from '../../sim/aggregate/records.ts';
 import type { AggregateResult } from '../../sim/aggregate/simulation.ts';
 import { countFirstPreferences } from '../decisions/election-text.ts';
-import { formatNumber } from './chart.ts';
+import { formatFigure } from '../../formats/quantity-text.ts';
 
 interface VoteTable {
   readonly title: string;
@@ -19,7 +19,7 @@ export function listVoteTables({ votes, ballots = [] }: AggregateResult): VoteTa
       title: elections.length === 0 ? 'All proposals' : 'Proposals',
       header: ['Proposal', 'Month', 'Outcome', 'Yes', 'No', 'Turnout', 'Effect'],
       rows: others.map((vote) =>
-        rowOf(vote, vote.wantedBy === null ? ['–', '–'] : [formatNumber(vote.yes), formatNumber(vote.no)]),
+        rowOf(vote, vote.wantedBy === null ? ['–', '–'] : [formatFigure(vote.yes), formatFigure(vote.no)]),
       ),
     },
     {
@@ -42,7 +42,7 @@ function isElection({ candidates, wantedBy, outcome }: VoteRecord): boolean {
 
 function rowOf(vote: VoteRecord, tally: readonly string[]): string[] {
   const { body, proposal, month, outcome, turnout, electorate, note } = vote;
-  const share = electorate === 0 ? '' : `${formatNumber((100 * turnout) / electorate)} %`;
+  const share = electorate === 0 ? '' : `${formatFigure((100 * turnout) / electorate)} %`;
   return [`${body}: ${proposal}`, String(month), outcome, ...tally, share, note];
 }
 
@@ -53,7 +53,7 @@ function listCandidates(vote: VoteRecord, ballots: readonly RankedBallotRecord[]
   return countFirstPreferences(candidates, own).map(([candidate, count]) => [
     candidate,
     `${body}: ${proposal}`,
-    formatNumber(count),
+    formatFigure(count),
     elected.includes(candidate) ? `elected by ${method}` : 'not elected',
   ]);
 }

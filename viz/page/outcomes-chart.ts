@@ -1,6 +1,6 @@
 import { area, curveStepAfter, max, scaleLinear, type ScaleLinear, type Selection } from 'd3';
 import { isDebtRefusal, type FailureGroup } from '../data/failures.ts';
-import { formatClock, formatCount } from '../words/clock.ts';
+import { formatClock } from '../words/clock.ts';
 import {
   colourOf,
   outcomeOfSeries,
@@ -10,6 +10,7 @@ import {
   type Place,
 } from '../words/outcomes.ts';
 import type { Store } from './store.ts';
+import { formatNumber } from '../../formats/quantity-text.ts';
 
 /** Counts of the requests completed in a time interval, by series. */
 export interface Bin {
@@ -77,7 +78,7 @@ export function drawOutcomes(
     .attr('x', left - 8)
     .attr('y', (tick) => y(tick))
     .attr('dy', '0.32em')
-    .text((tick) => (ticks.at(-1)! < 10_000 ? formatCount(tick) : `${tick / 1_000}k`));
+    .text((tick) => (ticks.at(-1)! < 10_000 ? formatNumber(tick) : `${tick / 1_000}k`));
   series.forEach((name, s) => {
     const below = (bin: Bin): number => bin.counts.slice(0, s).reduce((sum, count) => sum + count, 0);
     const layer = area<Bin>()
@@ -115,7 +116,7 @@ export function describeBin(store: Store, bin: Bin): string[] {
   const { series, startUs } = store;
   const lines = [`${formatClock(bin.fromUs - startUs)} – ${formatClock(bin.untilUs - startUs)}`];
   bin.counts.forEach((count, s) => {
-    if (count > 0) lines.push(`${formatCount(count)}  ${labelOfSeries(series[s], store)}`);
+    if (count > 0) lines.push(`${formatNumber(count)}  ${labelOfSeries(series[s], store)}`);
   });
   return lines;
 }

@@ -1,8 +1,9 @@
 /** Sentences with links. They hold only text, so names from a scenario never become markup. */
 import type { FrameHeader } from '../../sim/record/frame.ts';
-import { formatClock, formatCount } from '../words/clock.ts';
+import { formatClock } from '../words/clock.ts';
 import { labelOfCluster, shortNodeName } from '../words/sentences.ts';
 import type { Subject } from './store.ts';
+import { formatNumber } from '../../formats/quantity-text.ts';
 
 /** A state of the dashboard. Absent fields stay as they are. */
 export interface Target {
@@ -36,7 +37,7 @@ export interface Topic {
 export function say(texts: TemplateStringsArray, ...inserts: readonly Insert[]): Phrase {
   return texts.flatMap((text, i) => {
     const insert = inserts[i] ?? [];
-    return [text, typeof insert === 'number' ? formatCount(insert) : insert].flat();
+    return [text, typeof insert === 'number' ? formatNumber(insert) : insert].flat();
   });
 }
 
@@ -53,7 +54,7 @@ export function listOf(items: readonly Insert[], most = 4): Phrase {
 
 /** Formats `1 request` or `1,200 requests`. */
 export function amountOf(count: number, noun: string): string {
-  return `${formatCount(count)} ${noun}${count === 1 ? '' : 's'}`;
+  return `${formatNumber(count)} ${noun}${count === 1 ? '' : 's'}`;
 }
 
 /** Formats `once` or `3 times`. */

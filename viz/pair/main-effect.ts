@@ -3,7 +3,7 @@ import { greatest, sum } from 'd3-array';
 import type { Pair } from '../../sim/run/divergence.ts';
 import type { Summary } from '../../sim/record/summary.ts';
 import { findShift } from '../../sim/study/denominators.ts';
-import { formatNumber } from '../figures/chart.ts';
+import { formatFigure } from '../../formats/quantity-text.ts';
 
 interface Target {
   readonly view: string;
@@ -104,7 +104,7 @@ function compare(measure: Measure, runs: Pair<Summary>): (MainEffect & { size: n
   const [[a, wholeA], [b, wholeB]] = runs.map((run) => measure.of(run));
   if (typeof a !== 'number' || typeof b !== 'number' || wholeA === 0 || wholeB === 0) return [];
   const [textA, textB] = runs.map((run) => {
-    const amount = measure.of(run).map((one) => formatNumber(one!));
+    const amount = measure.of(run).map((one) => formatFigure(one!));
     return `${amount.join(' of ')} ${measure.unitOf?.(run) ?? ''}`.trim();
   });
   const larger = Math.max(Math.abs(a), Math.abs(b));
@@ -118,7 +118,7 @@ function compare(measure: Measure, runs: Pair<Summary>): (MainEffect & { size: n
   );
   if (ratio === undefined || shift === undefined)
     return [{ ...measure, size, text: `In run B, ${clause} in run A.` }];
-  const [totalA, totalB] = runs.map((run) => formatNumber(ratio.total.of(run)[0]));
+  const [totalA, totalB] = runs.map((run) => formatFigure(ratio.total.of(run)[0]));
   const text = `In run B, ${ratio.total.describe(totalB)}, against ${totalA} in run A; ${clause}.`;
   return [{ ...measure, ...ratio.total, size, text }];
 }

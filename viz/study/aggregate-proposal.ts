@@ -2,11 +2,11 @@
 import type { RankedBallotRecord, VoteRecord } from '../../sim/aggregate/records.ts';
 import { countFirstPreferences, describeMethod, describeSeats } from '../decisions/election-text.ts';
 import { describeAggregateTie } from '../decisions/election-ties.ts';
-import { formatNumber } from '../figures/chart.ts';
 import { explainTariffVote } from '../figures/tariff-decision.ts';
 import { readAggregateRun } from './aggregate-reader.ts';
 import type { Reasons } from '../why/explain.ts';
 import { listOf } from '../words/lists.ts';
+import { formatFigure } from '../../formats/quantity-text.ts';
 
 /** @throws ViewError if a table is unreadable */
 export async function explainAggregateProposal(folder: string, name: string): Promise<Reasons> {
@@ -41,15 +41,15 @@ function explainVote(
   const result = { passed: 'it passed', rejected: 'it was rejected', 'no quorum': 'it missed its quorum' }[
     outcome
   ];
-  const cast = `The turnout was ${formatNumber(turnout)} of ${formatNumber(electorate)} votes.`;
+  const cast = `The turnout was ${formatFigure(turnout)} of ${formatFigure(electorate)} votes.`;
   const seats = vote.elected === undefined ? [] : [...describeMethod(vote), ...tie];
   const effect = note === '' ? [] : [`Effect: ${note}.`];
   // Only an election has no private majority.
   if (wantedBy !== null)
     return [
-      `${place}, ${result}, with ${formatNumber(yes)} yes and ${formatNumber(no)} no.`,
+      `${place}, ${result}, with ${formatFigure(yes)} yes and ${formatFigure(no)} no.`,
       cast,
-      `${formatNumber(wantedBy)} of the ${formatNumber(operators)} people concerned privately favoured it.`,
+      `${formatFigure(wantedBy)} of the ${formatFigure(operators)} people concerned privately favoured it.`,
       ...(vote.recalled === undefined ? effect : [`The region ${describeSeats(vote)}.`, ...seats]),
     ];
   const { candidates = [], elected = [] } = vote;
@@ -62,6 +62,6 @@ function explainVote(
     cast,
     ...seats,
     ...(totals.length === 0 ? [] : ['First preferences (ballots.csv has each ranking):']),
-    ...totals.map(([candidate, votes]) => `  ${candidate}: ${formatNumber(votes)}`),
+    ...totals.map(([candidate, votes]) => `  ${candidate}: ${formatFigure(votes)}`),
   ];
 }

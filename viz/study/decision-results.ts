@@ -2,9 +2,10 @@
 import { descending, greatest, sum } from 'd3-array';
 import type { Metric } from '../../sim/study/metric.ts';
 import type { StudyReport, VariantReport } from '../../sim/study/report.ts';
-import { counted, formatNumber } from '../figures/chart.ts';
+import { counted } from '../figures/chart.ts';
 import type { NameOf } from './decision-effects.ts';
 import { listOf } from '../words/lists.ts';
+import { formatFigure } from '../../formats/quantity-text.ts';
 
 /** The unscoped metrics cover all assemblies. */
 const ADOPTED = /^adopted (.+), %$/;
@@ -50,7 +51,7 @@ export function describeAdoptions(
   const parts = adoptions.map(([name, count]) => {
     const result = name === CURRENT ? 'the current tariff stays' : `the tariff “${name}” is adopted`;
     if (isOnePerRun && count === runs && unit === 'run') return `${result} in every run`;
-    return `${result} in ${formatNumber(count)} of ${counted(total, isOnePerRun ? unit : 'assembly result')}`;
+    return `${result} in ${formatFigure(count)} of ${counted(total, isOnePerRun ? unit : 'assembly result')}`;
   });
   return listLargest(parts);
 }
@@ -69,9 +70,9 @@ export function describeMissedRevenues({ variants }: StudyReport, nameOf: NameOf
       (one) => Math.abs(one.revenue / one.target - 1),
     )!;
     const gap =
-      target === 0 ? '' : `up to ${formatNumber(Math.round(100 * Math.abs(revenue / target - 1)) || 1)} % `;
+      target === 0 ? '' : `up to ${formatFigure(Math.round(100 * Math.abs(revenue / target - 1)) || 1)} % `;
     return (
-      `The tariff “${name}” misses equal revenue in ${formatNumber(sum(counts))} of ${counted(countRuns(variants), 'run')}${where}. ` +
+      `The tariff “${name}” misses equal revenue in ${formatFigure(sum(counts))} of ${counted(countRuns(variants), 'run')}${where}. ` +
       `These runs use the closest price, which yields ${gap}${revenue < target ? 'less' : 'more'} than the tariff in force.`
     );
   });
@@ -92,6 +93,6 @@ export function describeWinners({ metrics }: StudyReport, variants: readonly Var
     variants.every(({ measures }) => (measures[`${name}: seats won`]?.least ?? 0) > 0);
   if (winners.every(([name]) => winsAlways(name)))
     return `${listLargest(winners.map(([name]) => name))} ${winners.length === 1 ? 'is' : 'are'} elected in every run`;
-  const parts = winners.map(([name, count]) => `${name} (${formatNumber(count)})`);
+  const parts = winners.map(([name, count]) => `${name} (${formatFigure(count)})`);
   return `the seats of ${counted(countRuns(variants), 'run')} go to ${listLargest(parts)}`;
 }

@@ -11,11 +11,11 @@ import {
   type SizingAnswer,
 } from '../../sim/study/sizing.ts';
 import type { Estimate } from '../../sim/study/statistics.ts';
-import { formatNumber } from '../figures/chart.ts';
 import type { Factor, Headline } from '../figures/study-data.ts';
 import { listRemedies, qualify } from './fleet-doubts.ts';
 import { explainMiss } from './fleet-limits.ts';
 import { labelSettings } from './labels.ts';
+import { formatFigure } from '../../formats/quantity-text.ts';
 
 const MAX_ANSWERS = 12;
 /** A fleet is not said to be close if it, or a part of its demand, is further below the goal. In percentage points. */
@@ -131,7 +131,7 @@ function describeChosen(study: SizedStudy, { smallestClear, doubts }: SizingAnsw
 }
 
 function describeSample({ requests, requestsNeeded }: Fleet): string {
-  return `but had only ${formatNumber(requests)} of the ${formatNumber(requestsNeeded!)} requests needed to show the goal`;
+  return `but had only ${formatFigure(requests)} of the ${formatFigure(requestsNeeded!)} requests needed to show the goal`;
 }
 
 function describeUntried({ size }: Fleet, below: Fleet | undefined): string[] {
@@ -188,7 +188,7 @@ function describeShare(study: SizedStudy, fleet: Fleet): string {
 /** Adds digits if rounding would move a share to the other side of the goal. */
 function formatShare(value: number, goal: number): string {
   const decimals = [2, 3, 4, 5, 6].find((one) => Number(value.toFixed(one)) >= goal === value >= goal);
-  return decimals === 2 ? formatNumber(value) : value.toFixed(decimals ?? 9);
+  return decimals === 2 ? formatFigure(value) : value.toFixed(decimals ?? 9);
 }
 
 function listRemarks(study: SizedStudy): string[] {

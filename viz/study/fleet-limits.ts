@@ -2,7 +2,7 @@
 import type { WarningKind } from '../../sim/record/warning-kinds.ts';
 import type { VariantReport } from '../../sim/study/report.ts';
 import type { Fleet } from '../../sim/study/sizing.ts';
-import { formatNumber } from '../figures/chart.ts';
+import { formatFigure } from '../../formats/quantity-text.ts';
 
 /** The least rises that count, in percentage points. */
 const LEAST_GAIN = { withinObjective: 0.1, answered: 1 } as const;
@@ -51,7 +51,7 @@ function listOverloadSigns({ warnings }: Fleet, meansOf: MeansOf): string[] {
       ? ['its slots are full']
       : []),
     ...(answered - before >= LEAST_GAIN.answered && answered <= 100 - LEAST_GAIN.answered
-      ? [`it answers ${formatNumber(answered)} % of requests, up from ${formatNumber(before)} %`]
+      ? [`it answers ${formatFigure(answered)} % of requests, up from ${formatFigure(before)} %`]
       : []),
   ];
 }

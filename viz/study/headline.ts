@@ -7,7 +7,7 @@ import { isObjectiveShare } from '../../sim/study/sizing.ts';
 import { ALPHA, type Estimate } from '../../sim/study/statistics.ts';
 import { findVariantShift, meanPerRun } from '../../sim/study/totals.ts';
 import { findBaselines } from '../../sim/study/variant.ts';
-import { formatNumber, formatSigned } from '../figures/chart.ts';
+import { formatSigned } from '../figures/chart.ts';
 import { isByIncome } from '../figures/incomes.ts';
 import { capitalize } from '../figures/names.ts';
 import { describeShift, leadWithShift } from '../figures/shifts.ts';
@@ -29,6 +29,7 @@ import {
   findLosingTariff,
 } from './decision-results.ts';
 import { describeSizing } from './fleet-answer.ts';
+import { formatFigure } from '../../formats/quantity-text.ts';
 
 /** The metrics of aggregate mode that count exits and insolvencies, in total or for one cluster. */
 const DEPARTURES = /^clusters (that left|insolvent)$|: (left|insolvent), %$/;
@@ -201,7 +202,7 @@ function describeCounterpart({ metrics, variants }: StudyReport, { metric, base,
   const shift = findVariantShift(share, pair);
   if (shift === undefined || share.kind !== 'proportion') return '';
   if (share === metric) {
-    const [from, to] = pair.map((one) => formatNumber(meanPerRun(one, share, 'numerator')!));
+    const [from, to] = pair.map((one) => formatFigure(meanPerRun(one, share, 'numerator')!));
     return ` ${share.total === undefined ? 'Its numerator' : `“${share.total}”`} goes from ${from} to ${to}.`;
   }
   const values = pair.map(({ measures }) => withUnit(measures[share.name]!.mean, share));
@@ -387,10 +388,10 @@ function subjectOf(metric: Metric): string {
 }
 
 function withUnit(value: number, { unit }: Metric): string {
-  return `${formatNumber(value)} ${unit}`.trim();
+  return `${formatFigure(value)} ${unit}`.trim();
 }
 
 function describeInterval({ interval, count }: Estimate): string {
-  if (interval !== null) return `95 % interval ${interval.map(formatNumber).join(' to ')}`;
+  if (interval !== null) return `95 % interval ${interval.map(formatFigure).join(' to ')}`;
   return count === 1 ? 'one seed' : `the same in all ${count} seeds`;
 }

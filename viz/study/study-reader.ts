@@ -11,12 +11,13 @@ import { meanPerRun } from '../../sim/study/totals.ts';
 import { findBaselines } from '../../sim/study/variant.ts';
 import { describeWarnings } from '../../sim/study/warnings.ts';
 import { ViewError } from '../data/view.ts';
-import { counted, formatNumber } from '../figures/chart.ts';
+import { counted } from '../figures/chart.ts';
 import { MAX_ROWS, type Mean, type StudyData, type VariantData } from '../figures/study-data.ts';
 import { numberIn, readRows, textIn } from './csv-rows.ts';
 import { findHeadline } from './headline.ts';
 import { findFactors, labelVariant, valueOf, type Renames } from './labels.ts';
 import { readMonthlyLines, rounded } from './monthly-lines.ts';
+import { formatFigure } from '../../formats/quantity-text.ts';
 
 /** The most runs whose values a page holds, and the most variants. Means and intervals always cover all seeds. */
 export interface Limits {
@@ -191,7 +192,7 @@ function describeScenario({
 export function describeSize(clusters: number, nodes: number, durationUs: number, months?: number): string {
   const time =
     months === undefined
-      ? `${formatNumber(durationUs / 1_000_000)} s at the message level`
+      ? `${formatFigure(durationUs / 1_000_000)} s at the message level`
       : `${counted(months, 'month')} in aggregate mode`;
   return `${counted(clusters, 'cluster')}, ${counted(nodes, 'node')}, ${time}`;
 }

@@ -16,7 +16,3 @@ export function formatSpokenTime(timeUs: number): string {
   const minutes = Math.floor(seconds / 60);
   return minutes > 0 ? `${minutes} minutes ${seconds % 60} seconds` : `${seconds} seconds`;
 }
-
-export function formatCount(count: number): string {
-  return String(count).replace(/\B(?=(\d{3})+(?!\d))/g, ',');
-}

@@ -1,18 +1,19 @@
 import type { TariffReport } from '../../sim/checks/money.ts';
-import { formatCount, formatSpan } from './clock.ts';
+import { formatSpan } from './clock.ts';
 import { listOf } from './lists.ts';
+import { formatNumber } from '../../formats/quantity-text.ts';
 
 /** Formats 1_234_500_000 millionths as `1,234.50`. */
 export function formatMoney(micros: number): string {
   const cents = Math.round(Math.abs(micros) / 10_000);
   const sign = micros < 0 && cents > 0 ? '-' : '';
-  return `${sign}${formatCount(Math.floor(cents / 100))}.${String(cents % 100).padStart(2, '0')}`;
+  return `${sign}${formatNumber(Math.floor(cents / 100))}.${String(cents % 100).padStart(2, '0')}`;
 }
 
 /** Formats a price exactly, with at least two decimals, e.g. `0.002`. */
 function formatPrice(micros: number): string {
   const parts = String(micros % 1_000_000).padStart(6, '0');
-  return `${formatCount(Math.floor(micros / 1_000_000))}.${parts.replace(/0{1,4}$/, '')}`;
+  return `${formatNumber(Math.floor(micros / 1_000_000))}.${parts.replace(/0{1,4}$/, '')}`;
 }
 
 const SHORTEST_MONTH_US = 28 * 86_400e6;
@@ -34,7 +35,7 @@ export function summarisePrices(tariff: Prices, other: Prices | null, currency: 
     const rates = blocks.map(({ microsPerThousand }) => formatPrice(microsPerThousand));
     return [
       `a monthly fee of ${formatPrice(fixedMicros)} ${currency}`,
-      `${formatCount(lifelineRequests)} free ${lifelineRequests === 1 ? 'answer' : 'answers'} a day`,
+      `${formatNumber(lifelineRequests)} free ${lifelineRequests === 1 ? 'answer' : 'answers'} a day`,
       `${rates.join(' then ') || '0.00'} ${currency} per thousand tokens`,
       storageMicros === null
         ? 'free storage'
@@ -51,7 +52,11 @@ export function describePrices(tariff: Prices, currency: string): string {
   const { fixedMicros, lifelineRequests, blocks, storageMicros } = tariff;
   const priced = blocks.map(({ upToTokens, microsPerThousand }, i) => {
     const where =
-      i < blocks.length - 1 ? ` up to ${formatCount(upToTokens)} tokens a month` : i > 0 ? ' after that' : '';
+      i < blocks.length - 1
+        ? ` up to ${formatNumber(upToTokens)} tokens a month`
+        : i > 0
+          ? ' after that'
+          : '';
     return `${formatPrice(microsPerThousand)} ${currency}${where}`;
   });
   const more =
@@ -62,6 +67,6 @@ export function describePrices(tariff: Prices, currency: string): string {
     storageMicros === null
       ? ''
       : `. A thousand MiB-hours of pod storage cost ${formatPrice(storageMicros)} ${currency}`;
-  const free = `${formatCount(lifelineRequests)} ${lifelineRequests === 1 ? 'answer' : 'answers'}`;
+  const free = `${formatNumber(lifelineRequests)} ${lifelineRequests === 1 ? 'answer' : 'answers'}`;
   return `An account costs ${formatPrice(fixedMicros)} ${currency} a month and includes ${free} a day. ${more}${stored}.`;
 }

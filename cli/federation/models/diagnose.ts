@@ -3,11 +3,11 @@ import { RUNTIME_MISSING, isRuntimeMissing } from '../../../live/devices/acceler
 import type { Diagnosis } from '../../../live/devices/diagnosis.ts';
 import { describeError, type Provider } from '../../../live/inference/model.ts';
 import { ModelError } from '../../../live/models/file-names.ts';
-import { COLUMNS, formatNumber, printError, printLine, wrap } from '../../terminal/lines.ts';
+import { COLUMNS, printError, printLine, wrap } from '../../terminal/lines.ts';
 import { USAGE, UsageError, EXIT_INTERRUPTED } from '../../terminal/usage.ts';
-import { formatBytes } from './progress.ts';
 import { openSource, withLoadableModel } from './source.ts';
 import { HubError } from '../../../live/models/hub-client.ts';
+import { formatNumber, formatBytes } from '../../../formats/quantity-text.ts';
 
 export interface DiagnoseOptions {
   readonly file?: string;

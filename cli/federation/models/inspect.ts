@@ -7,8 +7,9 @@ import { ModelError } from '../../../live/models/file-names.ts';
 import type { ListedVersion } from '../../../live/http/models/listed-models.ts';
 import { packModel, type ModelFiles } from '../../../live/models/model-files.ts';
 import { MODEL, REGION } from '../../../formats/fields.ts';
-import { printError, formatNumber } from '../../terminal/lines.ts';
+import { printError } from '../../terminal/lines.ts';
 import { MAX_TEST_LOAD_BYTES, testLoad, withLoadableModel } from './source.ts';
+import { formatNumber } from '../../../formats/quantity-text.ts';
 
 /** The signed entry has no field for a version's origin, so it is stored as the last line of the `purpose` text. */
 const SOURCE_LINE = /(?:^|\n)source: (hf:\S+@[0-9a-f]{40})$/;

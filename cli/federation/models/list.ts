@@ -2,8 +2,9 @@
 import type { ListedModel } from '../../../live/http/models/listed-models.ts';
 import type { ListedRoute } from '../../../live/node/listed-route.ts';
 import { describeRoute } from '../../../live/ops/model-routes.ts';
-import { counted, escapeControls, printLine } from '../../terminal/lines.ts';
+import { escapeControls, printLine, alignLeft } from '../../terminal/lines.ts';
 import type { ModelNodes } from './nodes.ts';
+import { counted } from '../../../formats/quantity-text.ts';
 
 /** The published versions of one model on one node. */
 interface Holding {
@@ -65,7 +66,7 @@ function holdingOf(node: string, { runs, versions }: ListedModel): Holding | nul
 function describeEntry({ name, nodes, routes }: Entry): string[] {
   return [
     name,
-    ...nodes.map((holding) => `  ${holding.node.padEnd(23)} ${describeHolding(holding)}`),
+    ...nodes.map((holding) => `  ${alignLeft(holding.node, 23)} ${describeHolding(holding)}`),
     ...routes.map((route) => `  from ${route.from}: ${describeRoute(route)}`),
   ];
 }

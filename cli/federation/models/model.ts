@@ -5,7 +5,7 @@ import { CallFailed, readCard } from '../../../live/client/caller.ts';
 import type { ListedModel, ListedVersion } from '../../../live/http/models/listed-models.ts';
 import { Publisher } from '../../../live/client/publisher.ts';
 import { addressOf } from '../../../live/node/model-sync.ts';
-import { printError, counted, escapeControls, printLine, printNote } from '../../terminal/lines.ts';
+import { printError, escapeControls, printLine, printNote } from '../../terminal/lines.ts';
 import { targetFlag, printCommand } from './hints.ts';
 import { findEmptyRegions, splitPurpose } from './inspect.ts';
 import { printModelList } from './list.ts';
@@ -16,8 +16,7 @@ import { nextVersionToFetch, awaitOrder, describeWait, type Wait } from './wait.
 import { UsageError } from '../../terminal/usage.ts';
 import { printJson } from '../../terminal/json.ts';
 import { requireConfirmation } from '../../terminal/confirm.ts';
-
-const MB = 1_000_000;
+import { counted, formatBytes } from '../../../formats/quantity-text.ts';
 /** Timeout for an order. It is long because large downloads and trials are slow. */
 const ORDER_MS = 24 * 3_600_000;
 /** How long `pull` and `update` wait for news of a release to reach the node. */
@@ -82,7 +81,7 @@ class ModelCommands {
       const { sizeBytes, requiredMemoryBytes, licence, regions, approvals } = version;
       const { purpose, source } = splitPurpose(version.purpose);
       printLine(
-        `   ${megabytes(sizeBytes)} in ${counted(version.chunks, 'chunk')}, ${megabytes(requiredMemoryBytes)} of memory; licence ${licence}; in ${regions.join(', ')}`,
+        `   ${formatBytes(sizeBytes)} in ${counted(version.chunks, 'chunk')}, ${formatBytes(requiredMemoryBytes)} of memory; licence ${licence}; in ${regions.join(', ')}`,
       );
       if (source !== undefined) printLine(`   from ${escapeControls(source)}`);
       if (purpose !== '') printLine(`   ${escapeControls(purpose)}`);
@@ -255,8 +254,4 @@ function versionsOf(model: ListedModel, version: number): [ListedVersion, ...Lis
   throw new UsageError(
     `${model.name} has no version ${version}; it has ${model.versions.map((one) => one.version).join(', ')}`,
   );
-}
-
-function megabytes(bytes: number): string {
-  return `${(bytes / MB).toFixed(1)} MB`;
 }

@@ -1,15 +1,11 @@
 /** Progress of long transfers, on stderr. */
 import { COLUMNS } from '../../terminal/lines.ts';
+import { formatBytes } from '../../../formats/quantity-text.ts';
 
 const BAR_COLUMNS = 24;
 const REDRAW_MS = 100;
 /** Interval between progress lines without a terminal, where each update adds a line. */
 const LOG_MS = 5_000;
-
-export function formatBytes(bytes: number): string {
-  if (bytes < 1e5) return `${Math.ceil(bytes / 1e3)} kB`;
-  return bytes < 1e9 ? `${(bytes / 1e6).toFixed(1)} MB` : `${(bytes / 1e9).toFixed(2)} GB`;
-}
 
 export class ProgressBar {
   private readonly label: string;

@@ -16,7 +16,8 @@ import {
   type EmbeddingOptions,
 } from '../../../live/models/pooling-files.ts';
 import { printError } from '../../terminal/lines.ts';
-import { formatBytes, ProgressBar } from './progress.ts';
+import { ProgressBar } from './progress.ts';
+import { formatBytes } from '../../../formats/quantity-text.ts';
 
 /** Larger models are not test-loaded, because loading takes memory in proportion to the model's size. */
 export const MAX_TEST_LOAD_BYTES = 2 ** 30;

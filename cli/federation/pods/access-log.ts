@@ -4,9 +4,10 @@ import { AUTHORISATIONS } from '../../../core/schema/authorisations.ts';
 import type { Receipt } from '../../../core/schema/pod-records.ts';
 import type { PodLog } from '../../../live/client/pod-log.ts';
 import { GatewayRefused, type PodDescription, type PodOwner } from '../../../live/client/pod-owner.ts';
-import { counted, escapeControls } from '../../terminal/lines.ts';
+import { escapeControls } from '../../terminal/lines.ts';
 import { EXIT_TEMPORARY_FAILURE } from '../../terminal/usage.ts';
 import { isoTime, printJson } from '../../terminal/json.ts';
+import { counted } from '../../../formats/quantity-text.ts';
 
 export async function showLog(owner: PodOwner, log: PodLog, number: number, json = false): Promise<number> {
   let description: PodDescription;

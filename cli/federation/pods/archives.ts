@@ -22,7 +22,7 @@ import { putOnSolidServer } from '../../../live/portability/solid-upload.ts';
 import { SolidError, type SolidLocation } from '../../../live/portability/solid-http.ts';
 import { getLargeContents, readFromSolidServer } from '../../../live/portability/solid-server.ts';
 import type { ResourceTree } from '../../../live/portability/tree.ts';
-import { printError, counted } from '../../terminal/lines.ts';
+import { printError } from '../../terminal/lines.ts';
 import { checkOutput, writeOutput } from '../../terminal/files.ts';
 import { pathInFolder } from './local-disk.ts';
 import { describeEncryptionAndRetention } from './policy-options.ts';
@@ -30,6 +30,7 @@ import { endProgress, printDetails, saveStream, SHOW_PROGRESS, warnOfStaleRead }
 import { UsageError, USAGE, REFUSED } from '../../terminal/usage.ts';
 import { printJson } from '../../terminal/json.ts';
 import { policyToJson } from './pod-json.ts';
+import { counted } from '../../../formats/quantity-text.ts';
 
 export interface SolidOptions {
   readonly webId?: string;

@@ -13,9 +13,10 @@ import {
 import type { Gap } from '../../../live/client/pod-library.ts';
 import type { TransferOptions } from '../../../live/client/pod-responses.ts';
 import { describeFileError } from '../../terminal/files.ts';
-import { counted, escapeControls, formatNumber, printError, printLine } from '../../terminal/lines.ts';
+import { escapeControls, printError, printLine } from '../../terminal/lines.ts';
 import { clearProgressLine, formatBar, showProgressLine } from '../../terminal/progress-line.ts';
 import { EXIT_TEMPORARY_FAILURE } from '../../terminal/usage.ts';
+import { counted, formatNumber } from '../../../formats/quantity-text.ts';
 
 const INCOMPLETE = 1;
 const MAX_PRINTED_GAPS = 20;

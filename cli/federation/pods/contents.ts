@@ -16,11 +16,12 @@ import type { PodRecords } from '../../../live/client/pod-records.ts';
 import type { FileDetails, OpenVersion, StoredFile } from '../../../live/client/pod-responses.ts';
 import { mediaTypeOf } from '../../../live/portability/media-types.ts';
 import { checkOutput } from '../../terminal/files.ts';
-import { counted, printError, printLine } from '../../terminal/lines.ts';
+import { printError, printLine } from '../../terminal/lines.ts';
 import { UsageError, REFUSED } from '../../terminal/usage.ts';
 import { pathInFolder } from './local-disk.ts';
 import { SeenFiles } from './seen-files.ts';
 import { endProgress, saveStream, SHOW_PROGRESS, warnOfStaleRead } from './transfers.ts';
+import { counted } from '../../../formats/quantity-text.ts';
 
 export interface WriteOptions {
   readonly owner: string;

@@ -11,11 +11,12 @@ import { GatewayRefused, type PodOwner } from '../../../live/client/pod-owner.ts
 import type { PodRecords } from '../../../live/client/pod-records.ts';
 import { gapsToJson } from '../../../live/portability/takeout.ts';
 import { confirm } from '../../terminal/confirm.ts';
-import { counted, escapeControls, printError, printLine, printNote } from '../../terminal/lines.ts';
+import { escapeControls, printError, printLine, printNote } from '../../terminal/lines.ts';
 import { REFUSED, UsageError } from '../../terminal/usage.ts';
 import { reportGaps, withBatchProgress } from './batches.ts';
 import { BACKUP_LIMIT } from './deletion.ts';
-import { describeSize, fetchLibrary, readFolderName, unknownFolder } from './library.ts';
+import { fetchLibrary, readFolderName, unknownFolder } from './library.ts';
+import { counted, formatBytes } from '../../../formats/quantity-text.ts';
 
 export interface DeletionOptions {
   readonly json?: boolean;
@@ -36,7 +37,7 @@ export async function deleteFolder(
   if (folder.pods.length + folder.gaps.length === 0)
     throw unknownFolder(library, name, 'delete it with pod delete');
   const description = [
-    `This permanently deletes ${counted(countLiving(folder), 'file')} (${describeSize(folder.usedBytes)}) in ${name}.`,
+    `This permanently deletes ${counted(countLiving(folder), 'file')} (${formatBytes(folder.usedBytes)}) in ${name}.`,
   ];
   if (!(await confirmDeletion(folder, description, options))) return REFUSED;
   const result = await withBatchProgress((progress) => deleteLibrary(owner, records, folder, progress));
@@ -53,7 +54,7 @@ export async function deleteAllPods(
   const names = new Map(records.pods.map((pod) => [pod.number, records.nameOf(pod)]));
   const pods = listed.pods.map((pod) => ({ ...pod, path: names.get(pod.number) ?? pod.path }));
   const description = [
-    `This permanently deletes ${counted(countLiving(listed), 'pod')} of ${owner.id.slice(0, 8)} (${describeSize(listed.usedBytes)}).`,
+    `This permanently deletes ${counted(countLiving(listed), 'pod')} of ${owner.id.slice(0, 8)} (${formatBytes(listed.usedBytes)}).`,
     'To save a copy first, run: watershed takeout DIR',
   ];
   if (!options.yes && !(await confirmDeletion(listed, description, options))) return REFUSED;

@@ -15,13 +15,14 @@ import { countContents } from '../../../live/client/pod-listing.ts';
 import { GatewayRefused, versionsWithPrefix, type PodOwner } from '../../../live/client/pod-owner.ts';
 import type { PodRecords } from '../../../live/client/pod-records.ts';
 import type { TransferOptions } from '../../../live/client/pod-responses.ts';
-import { counted, escapeControls, printError, printNote } from '../../terminal/lines.ts';
+import { escapeControls, printError, printNote } from '../../terminal/lines.ts';
 import { EXIT_TEMPORARY_FAILURE } from '../../terminal/usage.ts';
 import { reportBatch, reportGaps, runBatch } from './batches.ts';
 import { checkLocalName, fetchLibrary, readFolderName, unknownFolder } from './library.ts';
 import { TargetFolder } from './local-folders.ts';
 import { SeenFiles } from './seen-files.ts';
 import { saveStream, warnOfStaleRead } from './transfers.ts';
+import { counted } from '../../../formats/quantity-text.ts';
 
 export interface DownloadFolderOptions {
   readonly owner: string;

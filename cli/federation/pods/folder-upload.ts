@@ -7,14 +7,15 @@ import { FolderUpload, type Conflict, type SeenContents } from '../../../live/cl
 import type { Library } from '../../../live/client/pod-library.ts';
 import { GatewayRefused, type PodOwner } from '../../../live/client/pod-owner.ts';
 import type { PodRecords } from '../../../live/client/pod-records.ts';
-import { counted, escapeControls, printError, printNote } from '../../terminal/lines.ts';
+import { escapeControls, printError, printNote } from '../../terminal/lines.ts';
 import { UsageError } from '../../terminal/usage.ts';
 import { dateOf } from './access-log.ts';
 import { reportBatch, runBatch } from './batches.ts';
-import { checkLocalName, describeSize, fetchLibrary, readFolderName } from './library.ts';
+import { checkLocalName, fetchLibrary, readFolderName } from './library.ts';
 import { scanFolder } from './local-folders.ts';
 import { policyOf, type PolicyOptions } from './policy-options.ts';
 import { SeenFiles } from './seen-files.ts';
+import { counted, formatBytes } from '../../../formats/quantity-text.ts';
 
 export interface UploadFolderOptions extends PolicyOptions {
   readonly owner: string;
@@ -97,7 +98,7 @@ function printWarnings({ fragileCount, otherPolicyCount }: FolderUpload, { silen
 
 function printComparisons(conflicts: readonly Conflict[], titleOf: (conflict: Conflict) => string): void {
   const describe = ({ sizeBytes, modifiedMs }: Conflict['stored'][number]): string =>
-    `${dateOf(modifiedMs * 1_000)}, ${describeSize(sizeBytes)}`;
+    `${dateOf(modifiedMs * 1_000)}, ${formatBytes(sizeBytes)}`;
   for (const conflict of conflicts.toSorted((one, other) => (one.path < other.path ? -1 : 1))) {
     console.error(escapeControls(titleOf(conflict)));
     console.error(`  local   ${describe(conflict.local)}`);

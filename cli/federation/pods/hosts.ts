@@ -8,7 +8,7 @@ import { resolveUrl } from '../../../live/client/members.ts';
 import { OwnNode } from '../../../live/client/own-node.ts';
 import type { PodAbsence } from '../../../live/node/pod-counts.ts';
 import { findRunningFederation, readNodes } from '../../../live/pilot/federation-file.ts';
-import { printError, counted, printLine } from '../../terminal/lines.ts';
+import { printError, printLine, alignLeft, widthOf } from '../../terminal/lines.ts';
 import { findAnsweringGateway } from '../../connection/answering-gateway.ts';
 import { gatewaysAt } from '../../connection/owner.ts';
 import { ADDRESS_PATTERN, matchesNodeName, isNodeFolder } from '../../connection/targets.ts';
@@ -16,6 +16,7 @@ import { EXIT_TEMPORARY_FAILURE, UsageError } from '../../terminal/usage.ts';
 import { because, explain } from '../../../core/wording/reason.ts';
 import { printJson, type JsonOption } from '../../terminal/json.ts';
 import { requireConfirmation, type YesOption } from '../../terminal/confirm.ts';
+import { counted } from '../../../formats/quantity-text.ts';
 
 export interface HostOptions extends JsonOption, YesOption {
   readonly federation?: string;
@@ -46,10 +47,10 @@ export async function showHosts({ federation, key, json }: HostOptions): Promise
 
 function printHosts(hosts: readonly Host[], states: readonly (PodAbsence | null)[]): void {
   if (hosts.length === 0) printLine('There are no pod hosts.');
-  const width = Math.max(0, ...hosts.map(({ name }) => name.length)) + 2;
+  const width = widthOf(hosts.map(({ name }) => name)) + 2;
   hosts.forEach(({ name }, i) => {
     const [first, ...details] = describe(states[i]!);
-    console.log(`${name.padEnd(width)}${first}`);
+    console.log(`${alignLeft(name, width)}${first}`);
     for (const detail of details) printLine(`  ${detail}`);
   });
   const quarantined = hosts.filter((_, i) => states[i]?.isQuarantined === true);

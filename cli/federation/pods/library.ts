@@ -3,10 +3,10 @@ import { cleanPath, foldersOf, pathKeyOf, pathOf, splitPath } from '../../../liv
 import { groupByPath, listLibrary, type Library } from '../../../live/client/pod-library.ts';
 import { GatewayRefused, type PodOwner } from '../../../live/client/pod-owner.ts';
 import type { PodRecords } from '../../../live/client/pod-records.ts';
-import { clip, counted } from '../../terminal/lines.ts';
+import { clip } from '../../terminal/lines.ts';
 import { clearProgressLine, showProgressLine } from '../../terminal/progress-line.ts';
 import { UsageError } from '../../terminal/usage.ts';
-import { formatBytes } from '../models/progress.ts';
+import { counted } from '../../../formats/quantity-text.ts';
 
 /** A shorter listing takes no noticeable time. */
 const MIN_PROGRESS_PODS = 1_000;
@@ -48,10 +48,6 @@ export async function refreshName(owner: PodOwner, records: PodRecords, name: st
       'UNKNOWN_POD',
       `no reachable host has a pod named ${name}; no answer from ${library.silentHosts.join(', ')}`,
     );
-}
-
-export function describeSize(bytes: number): string {
-  return bytes < 1e5 ? counted(bytes, 'byte') : formatBytes(bytes);
 }
 
 export function checkLocalName(folder: string): void {

@@ -8,7 +8,7 @@ import { printJson } from '../../terminal/json.ts';
 import { escapeControls, printError } from '../../terminal/lines.ts';
 import { EXIT_TEMPORARY_FAILURE } from '../../terminal/usage.ts';
 import { dateOf } from './access-log.ts';
-import { describeSize, fetchLibrary } from './library.ts';
+import { fetchLibrary } from './library.ts';
 import { policyToJson, stateOfPod } from './pod-json.ts';
 import {
   describeEncryptionAndRetention,
@@ -17,6 +17,7 @@ import {
   printWithTerms,
 } from './policy-options.ts';
 import { printDetails } from './transfers.ts';
+import { formatBytes } from '../../../formats/quantity-text.ts';
 
 const PROBLEMS: Partial<Record<FileState | 'missing', string>> = {
   concurrent: 'has concurrent versions; see pod history',
@@ -88,8 +89,7 @@ function printRows(owner: PodOwner, rows: readonly Row[], library: Library | nul
     const hosts = pod.isQualified === true ? 'all but the former pod hosts' : 'every pod host';
     if (pod.goneWallUs > 0) console.log(`${name}  deleted from ${hosts}, ${dateOf(pod.goneWallUs)}`);
   }
-  if (library !== null && library.usedBytes > 0)
-    console.log(`Used space: ${describeSize(library.usedBytes)}`);
+  if (library !== null && library.usedBytes > 0) console.log(`Used space: ${formatBytes(library.usedBytes)}`);
 }
 
 function printRow(owner: PodOwner, { pod, name, state, fileState, listed }: Row): void {
@@ -103,7 +103,7 @@ function printRow(owner: PodOwner, { pod, name, state, fileState, listed }: Row)
       describeEncryptionAndRetention(policy),
     );
   if (!pod.isBegun) console.log('  creation was not confirmed; repeat pod create');
-  const size = listed?.versions.length ? describeSize(listed.sizeBytes) : '';
+  const size = listed?.versions.length ? formatBytes(listed.sizeBytes) : '';
   if (state !== 'expired') printDetails(listed?.file, size);
   console.log(`  ${owner.id}/${pod.number}`);
   const problem = state === 'active' && fileState !== null && PROBLEMS[fileState];

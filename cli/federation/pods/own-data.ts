@@ -12,13 +12,14 @@ import type { TakeoutTarget } from '../../../live/portability/takeout-pods.ts';
 import { REPORT_FILE, Takeout } from '../../../live/portability/takeout.ts';
 import { gatewaysAt } from '../../connection/owner.ts';
 import { readJsonInput } from '../../terminal/files.ts';
-import { counted, escapeControls, printLine, printNote } from '../../terminal/lines.ts';
+import { escapeControls, printLine, printNote } from '../../terminal/lines.ts';
 import { UsageError } from '../../terminal/usage.ts';
 import { reportGaps, withBatchProgress } from './batches.ts';
 import { diskAt } from './local-disk.ts';
 import { TargetFolder } from './local-folders.ts';
 import { SeenFiles } from './seen-files.ts';
 import { saveStream } from './transfers.ts';
+import { counted } from '../../../formats/quantity-text.ts';
 
 export interface OwnDataOptions {
   readonly federation?: string;

@@ -5,7 +5,7 @@
 import { appendFileSync, existsSync, readFileSync, realpathSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { writeDurably } from '../../../live/base/durable-file.ts';
-import { withLock } from '../../../live/base/file-lock.ts';
+import { withLock } from '../../../live/base/lock.ts';
 import { hashBytes } from '../../../live/base/identity.ts';
 import { pathKeyOf } from '../../../live/client/file-paths.ts';
 

@@ -8,9 +8,10 @@ import { syncFolder } from '../../../live/base/durable-file.ts';
 import { pathOf } from '../../../live/client/file-paths.ts';
 import type { FileDetails, TransferProgress } from '../../../live/client/pod-responses.ts';
 import { checkOutput } from '../../terminal/files.ts';
-import { escapeControls, formatNumber, printError, printLine, printNote } from '../../terminal/lines.ts';
+import { escapeControls, printError, printLine, printNote } from '../../terminal/lines.ts';
 import { clearProgressLine, formatBar, showProgressLine } from '../../terminal/progress-line.ts';
 import { dateOf } from './access-log.ts';
+import { formatNumber } from '../../../formats/quantity-text.ts';
 
 const SIGNALS = ['SIGINT', 'SIGTERM', 'SIGHUP'] as const;
 

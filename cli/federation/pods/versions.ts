@@ -3,11 +3,12 @@ import { type PodOwner } from '../../../live/client/pod-owner.ts';
 import { type ReplicaState } from '../../../live/client/pod-responses.ts';
 import { currentVersionsOf } from '../../../core/schema/pod-version.ts';
 import { isoTime, printJson } from '../../terminal/json.ts';
-import { counted } from '../../terminal/lines.ts';
 import { EXIT_TEMPORARY_FAILURE } from '../../terminal/usage.ts';
 import { dateOf } from './access-log.ts';
 import { HASH_DIGITS } from './contents.ts';
 import { printDetails, warnOfStaleRead } from './transfers.ts';
+import { counted } from '../../../formats/quantity-text.ts';
+import { alignLeft, widthOf } from '../../terminal/lines.ts';
 
 export async function showHistory(owner: PodOwner, number: number, json: boolean): Promise<number> {
   const { versions, names, mayBeStale } = await owner.look(number, owner.id, null, 'all');
@@ -63,13 +64,13 @@ function replicaToJson(place: ReplicaState): object {
 }
 
 function printReplicas(places: readonly ReplicaState[]): void {
-  const width = Math.max(0, ...places.map(({ host }) => host.length)) + 2;
+  const width = widthOf(places.map(({ host }) => host)) + 2;
   for (const { host, isSilent, region, sizes, isQuarantined, isDamaged } of places) {
     const bytes = sizes.reduce((sum, size) => sum + size, 0);
     const held =
       sizes.length === 0 ? 'nothing' : `${counted(sizes.length, 'version')}, ${counted(bytes, 'byte')}`;
     const state = isQuarantined === true ? '  in quarantine' : isDamaged === true ? '  damaged' : '';
-    console.log(`${host.padEnd(width)}${isSilent ? 'does not answer' : `${region}  ${held}${state}`}`);
+    console.log(`${alignLeft(host, width)}${isSilent ? 'does not answer' : `${region}  ${held}${state}`}`);
   }
   if (places.some(({ isQuarantined }) => isQuarantined === true))
     console.log(

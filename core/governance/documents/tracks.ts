@@ -79,7 +79,7 @@ export function mayDecide({ decides }: Pick<Track, 'decides'>, what: number): bo
   return decides.includes(what) || (isLater && decides.includes(numberOfChange('join')));
 }
 
-/** The default tracks of scenarios, and of charters drafted before 0.3.0. See rules/safeguards.ts for new charters. */
+/** The default tracks of scenarios. See rules/safeguards.ts for those of live clusters. */
 export const CLUSTER_TRACKS: readonly Track[] = [
   {
     ...PLAIN,

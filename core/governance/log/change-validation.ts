@@ -26,8 +26,8 @@ export function findChangeError(change: Change, track: Track, rules: Rules): Rea
 /**
  * If a change repeats an operator's temporary removal, sets its value to the height of that decision.
  *
- * Changes are validated against the rules as of the last entry, in which a lapsed removal still applies. Releases up to
- * 0.4.0 skip a second removal, so only a marked one is valid, and stored logs keep their meaning.
+ * Changes are validated against the rules as of the last entry, in which a lapsed removal still applies. A second removal is
+ * therefore valid only if it is marked.
  */
 export function markRepeatedRemoval(change: Change, rules: Rules): Change {
   const earlier =

@@ -195,7 +195,7 @@ export type PeerHosts = Map<Peer, PeerHost>;
 
 /** The state for hosts that the operators have removed; see removals.ts. */
 const removalsShape = record({
-  /** The removed hosts that a release up to 0.4.0 no longer counted. They stay out of the first set of hosts. */
+  /** The removed hosts in a stored list that has no disk numbers. They stay out of the first set of hosts. */
   retired: list(peer, MAX_KNOWN_HOSTS),
   /** The time of this host's latest removal for which it has entered quarantine, or 0. */
   ownWallUs: integer,

@@ -6,6 +6,7 @@ import { basename, dirname, extname, relative, sep } from 'node:path';
 import type { BuildFailure, BuildOptions, Message, Plugin } from 'esbuild';
 import { ExtensionError } from '../../extensions/extension-error.ts';
 import { HOST, importLibrary, type CompiledExtension } from './evaluate.ts';
+import { decodeLoosely } from '../../../formats/text-encoding.ts';
 
 const SUFFIXES = ['.ts', '.mts', '.cts', '.js', '.mjs', '.cjs'];
 
@@ -105,11 +106,7 @@ function readInto(inputs: Map<string, string>, paths: string[]): Plugin {
     name: 'inputs',
     setup(build) {
       build.onLoad({ filter: /^/, namespace: 'file' }, async ({ path }) => {
-        const bytes = readFileSync(path);
-        const isUtf16 = bytes[0] === 0xff && bytes[1] === 0xfe;
-        const contents = new TextDecoder(isUtf16 ? 'utf-16le' : 'utf-8')
-          .decode(bytes)
-          .replaceAll('\r\n', '\n');
+        const contents = decodeLoosely(readFileSync(path)).replaceAll('\r\n', '\n');
         inputs.set(path, contents);
         const located = await bindLocation(path, contents, paths);
         return located === null ? { contents, loader: 'default' } : { contents: located, loader: 'js' };

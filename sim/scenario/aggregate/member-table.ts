@@ -1,9 +1,9 @@
 /** Reads a table of members. Ids are only compared with each other, and columns without a key are never read. */
-import { isMissing, numberColumn } from '../data/csv-numbers.ts';
-import { numberOptions } from '../data/csv-times.ts';
-import { isTotal, plainText, readCsv, type CsvTable, type Texts } from '../data/csv.ts';
+import { isMissing, numberColumn } from '../../../formats/csv/csv-numbers.ts';
+import { numberOptions } from '../../../formats/csv/csv-times.ts';
+import { isTotal, plainText, readCsv, type CsvTable, type Texts } from '../../../formats/csv/csv.ts';
 import { Range } from '../data/column-range.ts';
-import { DataError, listed, quoted } from '../data/data-error.ts';
+import { DataError, listed, quoted } from '../../../formats/csv/data-error.ts';
 import { Columns, countUnusedNotes, describeUnused, footerNotes } from '../data/names.ts';
 import type { WrittenMembers } from './members-schema.ts';
 import type { ResolvedMembers } from './resolved-members.ts';

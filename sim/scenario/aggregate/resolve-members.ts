@@ -1,10 +1,10 @@
 /** Turns a table of members into workloads, one for each cluster and group. */
 import type { SourcePath } from '../../../formats/source.ts';
 import { formatDuration } from '../../../formats/units.ts';
-import { DataError, quoted } from '../data/data-error.ts';
+import { DataError, quoted } from '../../../formats/csv/data-error.ts';
 import { demandOfMembers } from '../data/member-demand.ts';
 import { clusterNames, hasGateway } from '../data/resolve-traces.ts';
-import { DAY_US } from '../data/timestamps.ts';
+import { DAY_US } from '../../../formats/csv/timestamps.ts';
 import type { Billing } from '../data/usage-log.ts';
 import { trustOf } from '../places/resolve-nodes.ts';
 import {

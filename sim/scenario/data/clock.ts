@@ -1,8 +1,14 @@
 /** Places traces, outage logs and series on one clock, so that equal timestamps get equal simulated times. */
 import type { Range } from './column-range.ts';
-import { mismatch, startOf, type Notation, type TimeColumn, type TimeKind } from './csv-times.ts';
-import { DataError } from './data-error.ts';
-import { DAY_US, TimeZone } from './timestamps.ts';
+import {
+  mismatch,
+  startOf,
+  type Notation,
+  type TimeColumn,
+  type TimeKind,
+} from '../../../formats/csv/csv-times.ts';
+import { DataError } from '../../../formats/csv/data-error.ts';
+import { DAY_US, TimeZone } from '../../../formats/csv/timestamps.ts';
 
 /** Maps the times of a file to simulated time: `startUs` in the file is `fromUs` in the run. */
 export interface Timeline {

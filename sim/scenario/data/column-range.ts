@@ -1,5 +1,5 @@
 /** Describes the values of a column for `watershed validate`. */
-import { US_PER_UNIT, type TimeColumn } from './csv-times.ts';
+import { US_PER_UNIT, type TimeColumn } from '../../../formats/csv/csv-times.ts';
 
 /** The smallest and largest of some numbers, ignoring NaN. */
 export class Range {

@@ -1,7 +1,7 @@
 /** Decompresses and decodes data files piece by piece, so that their size does not matter. It uses no Node API. */
-import { encodingByMark, SAVE_AS_UTF8 } from '../../../formats/text-encoding.ts';
-import { decodeCsv } from './csv.ts';
-import { DataError } from './data-error.ts';
+import { SAVE_AS_UTF8, createDecoder } from '../../../formats/text-encoding.ts';
+import { decodeCsv } from '../../../formats/csv/csv.ts';
+import { DataError } from '../../../formats/csv/data-error.ts';
 import { CheckedGunzip } from './gzip.ts';
 
 /** A file's text or bytes, or a function that reads its bytes from the beginning on each call. */
@@ -38,7 +38,7 @@ export function* readTexts(
     let decoder: InstanceType<typeof TextDecoder> | undefined;
     const decode = (bytes: Uint8Array, stream: boolean): string | null => {
       try {
-        decoder ??= new TextDecoder(encodingByMark(bytes), { fatal: true });
+        decoder ??= createDecoder(bytes);
         const text = decoder.decode(bytes, { stream });
         return text.includes('\0') ? null : text;
       } catch {

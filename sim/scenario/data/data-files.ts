@@ -1,9 +1,9 @@
 import type { Problems } from '../problems.ts';
 import type { SourcePath } from '../../../formats/source.ts';
 import { SAVE_AS_UTF8 } from '../../../formats/text-encoding.ts';
-import type { Texts } from './csv.ts';
+import type { Texts } from '../../../formats/csv/csv.ts';
 import { readTexts, readWhole, type DataContent } from './data-content.ts';
-import { DataError } from './data-error.ts';
+import { DataError } from '../../../formats/csv/data-error.ts';
 
 /** Returns the content of a data file, given its name in the scenario. */
 export type ReadData = (name: string) => Uint8Array | string;

@@ -16,8 +16,8 @@ import {
 import { placesField } from '../places/place-fields.ts';
 import { parseDuration } from '../../../formats/units.ts';
 import { modelName, regionsField, requestFields, trustLevel } from '../base/domain-fields.ts';
-import { TIME_UNITS } from './csv-times.ts';
-import { parseTimestamp, TimeZone } from './timestamps.ts';
+import { TIME_UNITS } from '../../../formats/csv/csv-times.ts';
+import { parseTimestamp, TimeZone } from '../../../formats/csv/timestamps.ts';
 
 export const MAX_SITES = 2_000;
 export const MAX_LINKS = 10_000;

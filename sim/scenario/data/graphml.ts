@@ -1,8 +1,9 @@
 /** Reads and writes GraphML as graphology graphs. */
 import graphology from 'graphology';
 import graphml from 'graphology-graphml';
-import { textOf } from './csv.ts';
-import { DataError, quoted } from './data-error.ts';
+import { normalizeEncoding } from '@exodus/bytes/encoding-lite.js';
+import { textOf } from '../../../formats/csv/csv.ts';
+import { DataError, quoted } from '../../../formats/csv/data-error.ts';
 import { xmldom, type XmlDocument, type XmlElement } from './xml.ts';
 
 export type Graph = InstanceType<typeof graphology.MultiGraph>;
@@ -29,12 +30,9 @@ export function parseGraphml(content: Uint8Array | string): Graph {
 function decodeXml(content: Uint8Array | string): string {
   const start = typeof content === 'string' ? '' : String.fromCharCode(...content.subarray(0, 100));
   const declared = /^<\?xml[^>]*encoding=["'](iso-8859-\d+|windows-125\d|latin1)["']/i.exec(start)?.[1];
-  try {
-    if (declared !== undefined) return new TextDecoder(declared).decode(content as Uint8Array);
-  } catch {
+  if (declared !== undefined && normalizeEncoding(declared) === null)
     throw new DataError(1, `the encoding ${declared} is not supported; save the file as UTF-8`);
-  }
-  return textOf(content);
+  return textOf(content, declared);
 }
 
 function parseXml(text: string): XmlDocument {

@@ -1,5 +1,5 @@
 import { Gunzip, ZipPassThrough } from 'fflate';
-import { DataError } from './data-error.ts';
+import { DataError } from '../../../formats/csv/data-error.ts';
 
 /** Enough for a member's trailer and the next member's header, whose extra field can have 64 KiB. */
 const RECENT_BYTES = 1 << 17;

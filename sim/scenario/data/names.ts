@@ -1,8 +1,8 @@
 /** Matches the names in a data file with the names in a scenario. */
 import { didYouMean, nearestSpelling } from '../../../core/kernel/did-you-mean.ts';
 import type { ResolvedRegion } from '../resolved.ts';
-import { findColumn, matchColumns, nameKey, type CsvTable } from './csv.ts';
-import { DataError, listed, quoted } from './data-error.ts';
+import { findColumn, matchColumns, nameKey, type CsvTable } from '../../../formats/csv/csv.ts';
+import { DataError, listed, quoted } from '../../../formats/csv/data-error.ts';
 
 /** Finds values by name. An exact match wins. Otherwise case, accents and punctuation are ignored, if that is unique. */
 export class Names<T> {

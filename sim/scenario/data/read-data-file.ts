@@ -2,7 +2,7 @@
 import { accessSync, closeSync, constants, openSync, readSync, realpathSync, statSync } from 'node:fs';
 import { dirname, isAbsolute, relative, resolve, sep } from 'node:path';
 import { CHUNK_BYTES, type DataContent } from './data-content.ts';
-import { DataError } from './data-error.ts';
+import { DataError } from '../../../formats/csv/data-error.ts';
 
 /**
  * Reads a file whose name is relative to a scenario. A scenario may come from someone else, and its data ends up in

@@ -1,8 +1,8 @@
 /** Reads the sites and links of a network from GraphML, as yEd, Gephi, NetworkX and the Internet Topology Zoo write it. */
 import { possibleNumbersOf } from '../../../formats/numbers.ts';
-import { unitOfLatency, US_PER_UNIT } from './csv-times.ts';
-import { nameKey } from './csv.ts';
-import { DataError, listed, quoted } from './data-error.ts';
+import { unitOfLatency, US_PER_UNIT } from '../../../formats/csv/csv-times.ts';
+import { nameKey } from '../../../formats/csv/csv.ts';
+import { DataError, listed, quoted } from '../../../formats/csv/data-error.ts';
 import { MAX_LINK_US, MAX_LINKS, MAX_SITES, type Topology } from './data-schema.ts';
 import { LINE, parseGraphml, type Graph } from './graphml.ts';
 import { LATENCY_NAMES, measureInName } from './resolve-latencies.ts';

@@ -5,10 +5,10 @@ import type { ResolvedRegion } from '../resolved.ts';
 import type { Item } from '../sections.ts';
 import { quantile } from '../../../core/kernel/quantile.ts';
 import { Range } from './column-range.ts';
-import { isMissing } from './csv-numbers.ts';
-import { durationColumn, numberOptions, unitOfLatency, withUnits } from './csv-times.ts';
-import { nameKey, readBatches, readCsv, type CsvTable } from './csv.ts';
-import { DataError } from './data-error.ts';
+import { isMissing } from '../../../formats/csv/csv-numbers.ts';
+import { durationColumn, numberOptions, unitOfLatency, withUnits } from '../../../formats/csv/csv-times.ts';
+import { nameKey, readBatches, readCsv, type CsvTable } from '../../../formats/csv/csv.ts';
+import { DataError } from '../../../formats/csv/data-error.ts';
 import { MAX_LINK_US, type Latencies } from './data-schema.ts';
 import { Columns, footerNotes, Names, namesOfRegion } from './names.ts';
 

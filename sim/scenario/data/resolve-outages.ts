@@ -8,7 +8,7 @@ import type { ResolvedNode } from '../resolved.ts';
 import type { Item } from '../sections.ts';
 import { describeSpan, simulatedUs, type Clock } from './clock.ts';
 import { Range } from './column-range.ts';
-import { isMissing, isNumber } from './csv-numbers.ts';
+import { isMissing, isNumber } from '../../../formats/csv/csv-numbers.ts';
 import {
   durationColumn,
   mismatch,
@@ -18,13 +18,13 @@ import {
   US_PER_UNIT,
   withUnits,
   type TimeColumn,
-} from './csv-times.ts';
-import { readCsv, type CsvTable } from './csv.ts';
-import { DataError, quoted } from './data-error.ts';
+} from '../../../formats/csv/csv-times.ts';
+import { readCsv, type CsvTable } from '../../../formats/csv/csv.ts';
+import { DataError, quoted } from '../../../formats/csv/data-error.ts';
 import { OUTAGE_KINDS, type Outages } from './data-schema.ts';
 import { Columns, footerNotes, Names } from './names.ts';
 import { linksAt, siteNames } from './resolve-topology.ts';
-import { orderOf, parseTimestamp } from './timestamps.ts';
+import { orderOf, parseTimestamp } from '../../../formats/csv/timestamps.ts';
 import { groupOf } from '../places/node-group.ts';
 
 const COLUMNS = {

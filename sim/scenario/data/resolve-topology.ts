@@ -5,7 +5,7 @@ import type { Problems } from '../problems.ts';
 import type { ResolvedRegion } from '../resolved.ts';
 import type { Item } from '../sections.ts';
 import type { SourcePath } from '../../../formats/source.ts';
-import { quoted } from './data-error.ts';
+import { quoted } from '../../../formats/csv/data-error.ts';
 import { MAX_LINK_US, type Topology } from './data-schema.ts';
 import { Names, namesOfRegion } from './names.ts';
 import { readTopology, type Network } from './read-topology.ts';

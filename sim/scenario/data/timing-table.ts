@@ -1,8 +1,15 @@
 /** Reads a CSV table of measured inference times, in the columns of Splitwise's `perf_model.csv`. */
 import { MAX_POINT_SIZE, MAX_POINT_US } from '../base/profile-schema.ts';
-import { numberColumn, type DecimalMark } from './csv-numbers.ts';
-import { findColumn, nameKey, readCsv, requireColumn, unitOf, type CsvTable } from './csv.ts';
-import { DataError, listed, quoted } from './data-error.ts';
+import { numberColumn, type DecimalMark } from '../../../formats/csv/csv-numbers.ts';
+import {
+  findColumn,
+  nameKey,
+  readCsv,
+  requireColumn,
+  unitOf,
+  type CsvTable,
+} from '../../../formats/csv/csv.ts';
+import { DataError, listed, quoted } from '../../../formats/csv/data-error.ts';
 
 /** One measured run of `batch` equal requests. */
 export interface TimingRow {

@@ -2,7 +2,7 @@
 import { groupBy } from '../../base/group-by.ts';
 import { BLOCK_ROWS, packRows, unpackRows, type TraceRow } from '../../base/trace-rows.ts';
 import { quantileOfSorted } from '../../../core/kernel/quantile.ts';
-import { DataError } from './data-error.ts';
+import { DataError } from '../../../formats/csv/data-error.ts';
 import type { ResolvedTrace } from './resolved-data.ts';
 
 /** These keep a resolved scenario below the longest string that JavaScript can hold. */

@@ -3,13 +3,19 @@ import type { TraceRow } from '../../base/trace-rows.ts';
 import { keyOfName } from '../../engine/seeds.ts';
 import { describeSpan, simulatedUs, type Timeline } from './clock.ts';
 import { Range } from './column-range.ts';
-import { isMissing, numberColumn } from './csv-numbers.ts';
-import { numberOptions, startOf, timeColumn, withUnits, type TimeColumn } from './csv-times.ts';
-import { matchColumns, plainText, readBatches, type CsvTable, type Texts } from './csv.ts';
-import { DataError, listed, quoted } from './data-error.ts';
+import { isMissing, numberColumn } from '../../../formats/csv/csv-numbers.ts';
+import {
+  numberOptions,
+  startOf,
+  timeColumn,
+  withUnits,
+  type TimeColumn,
+} from '../../../formats/csv/csv-times.ts';
+import { matchColumns, plainText, readBatches, type CsvTable, type Texts } from '../../../formats/csv/csv.ts';
+import { DataError, listed, quoted } from '../../../formats/csv/data-error.ts';
 import type { Trace } from './data-schema.ts';
 import { Columns, countUnusedNotes, footerNotes, Names } from './names.ts';
-import { parseTimestamp } from './timestamps.ts';
+import { parseTimestamp } from '../../../formats/csv/timestamps.ts';
 import { numberOf, RowSorter } from './trace-builder.ts';
 
 /** Logs use these names both for the arrival time and for the time that a request took. */

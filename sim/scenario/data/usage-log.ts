@@ -1,7 +1,7 @@
 /** Aggregate mode does not replay a trace. It reads the rate over the log's own span, for each user if the log has them. */
 import type { TraceRow } from '../../base/trace-rows.ts';
 import type { ResolvedMembers } from '../aggregate/resolved-members.ts';
-import { DataError } from './data-error.ts';
+import { DataError } from '../../../formats/csv/data-error.ts';
 
 /** The calendar and today's prices, as far as tables and logs of use depend on them. */
 export interface Billing {

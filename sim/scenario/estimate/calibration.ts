@@ -6,6 +6,7 @@ import type { Timings } from '../base/profile-schema.ts';
 import { kvCapacityOf, type Server } from './memory.ts';
 import { EstimateError } from './model-config.ts';
 import { estimateTimings, type Factors } from './roofline.ts';
+import { formatSeconds } from '../../../formats/quantity-text.ts';
 
 /** A closed loop: each of `concurrency` clients sends its next request as soon as it has an answer. */
 export interface Load {
@@ -121,8 +122,4 @@ function contradiction(light: Comparison, heavy: Comparison): EstimateError {
 
 function isWithin(ratio: number, factor: number): boolean {
   return ratio >= 1 / factor && ratio <= factor;
-}
-
-function formatSeconds(us: number): string {
-  return `${Number((us / 1e6).toPrecision(3))} s`;
 }

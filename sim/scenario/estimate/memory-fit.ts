@@ -5,6 +5,7 @@ import { cacheLayersOf, kvBytesOf } from './kv-cache.ts';
 import { DEFAULT_MEMORY_SHARE, kvCapacityOf, usableBytesOf, weightBytesOf, type Server } from './memory.ts';
 import { EstimateError } from './model-config.ts';
 import { WEIGHT_BYTES } from './precision.ts';
+import { formatBytes, formatNumber } from '../../../formats/quantity-text.ts';
 
 /** A server that cannot hold one request of this size does not count as fitting. */
 const MIN_CONTEXT = 2_048;
@@ -38,7 +39,7 @@ export function checkServer(server: Server): void {
   const contextBytes = cacheTokensOf(cacheLayersOf(server), MIN_CONTEXT) * kvBytesOf(server);
   throw new EstimateError(
     [
-      `the model does not fit on ${gpus} × ${gpuName}: it needs ${formatGigabytes(weightBytesOf(server))} for ${precision} weights and ${formatGigabytes(contextBytes)} for ${MIN_CONTEXT} tokens of context, but ${formatGigabytes(usableBytesOf(server))} are usable.`,
+      `the model does not fit on ${gpus} × ${gpuName}: it needs ${formatBytes(weightBytesOf(server))} for ${precision} weights and ${formatBytes(contextBytes)} for ${MIN_CONTEXT} tokens of context, but ${formatBytes(usableBytesOf(server))} are usable.`,
       ...(fits(server, memoryErrorOf(server)) ? ["The shortfall is within the estimate's error."] : []),
       options.length === 0 ? 'Choose a smaller model.' : 'It would fit with:',
       ...options,
@@ -48,13 +49,13 @@ export function checkServer(server: Server): void {
 
 /** Describes the weights and the cache. With windows or states, the room depends on the number of requests. */
 export function describeMemory(server: Server): string[] {
-  const weights = `${formatGigabytes(weightBytesOf(server))} of weights, and room for`;
+  const weights = `${formatBytes(weightBytesOf(server))} of weights, and room for`;
   const capacity = kvCapacityOf(server);
   const layers = cacheLayersOf(server);
-  if (layers === undefined) return [`${weights} ${formatCount(capacity)} tokens of context`];
+  if (layers === undefined) return [`${weights} ${formatNumber(capacity)} tokens of context`];
   const describeRequests = (tokens: number): string => {
     const count = Math.floor(capacity / cacheTokensOf(layers, tokens));
-    return `${formatCount(count)} ${count === 1 ? 'request' : 'requests'} of ${formatCount(tokens)} tokens`;
+    return `${formatNumber(count)} ${count === 1 ? 'request' : 'requests'} of ${formatNumber(tokens)} tokens`;
   };
   const longest = Math.min(longestContextOf(layers, capacity), server.shape.contextLimit ?? Infinity);
   if (longest <= MIN_CONTEXT || longest === Infinity)
@@ -70,14 +71,6 @@ export function describeTightFit(server: Server): string | undefined {
     return "the model fits only within the estimate's error, so a real server may not start";
   if (error < NOTABLE_ERROR) return undefined;
   return `memory is tight, so the real KV cache may be ${Math.round(100 * error)}% smaller or larger`;
-}
-
-function formatGigabytes(bytes: number): string {
-  return `${Number((bytes / 1e9).toPrecision(3))} GB`;
-}
-
-function formatCount(count: number): string {
-  return count.toLocaleString('en-US');
 }
 
 function formatFlags({ gpuName, gpus, precision, memoryShare = DEFAULT_MEMORY_SHARE }: Server): string {

@@ -1,6 +1,6 @@
 /** Fits an accelerator profile to measured times, and formats it for an include file. */
 import { decodeRunUs, prefillUs } from '../../devices/profile-times.ts';
-import { DataError } from '../data/data-error.ts';
+import { DataError } from '../../../formats/csv/data-error.ts';
 import type { TimingRow } from '../data/timing-table.ts';
 import {
   type CacheLayers,

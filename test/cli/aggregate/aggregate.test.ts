@@ -6,7 +6,7 @@ import { fileURLToPath } from 'node:url';
 import { expect } from 'chai';
 import { simulateAggregate } from '../../../sim/aggregate/simulation.ts';
 import { loadScenario } from '../../../sim/run/load.ts';
-import { readCsv } from '../../../sim/scenario/data/csv.ts';
+import { readCsv } from '../../../formats/csv/csv.ts';
 import { readAggregateRun } from '../../../viz/study/aggregate-reader.ts';
 import { TOWN } from '../../sim/aggregate/support.ts';
 import { itLong } from '../../support/long.ts';

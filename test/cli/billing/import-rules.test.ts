@@ -18,7 +18,7 @@ describe('the bank import', function () {
   let federation: Federation;
 
   async function type(line: string, code = 0): Promise<string> {
-    const ran = await runCommandLine(`${line} --dir ~`, folder);
+    const ran = await runCommandLine(`${line} --federation ~`, folder);
     expect(ran.code, `${line}: ${ran.output}`).to.equal(code);
     return ran.output.replace(/\s+/g, ' ');
   }
@@ -56,7 +56,10 @@ describe('the bank import', function () {
     await type('ledger tariff --fixed 3.50EUR');
     await open('Maria Weber');
     await open('Uma Patel');
-    await until(async () => (await runCommandLine('ledger accounts --dir ~', folder)).code === 0, 60_000);
+    await until(
+      async () => (await runCommandLine('ledger accounts --federation ~', folder)).code === 0,
+      60_000,
+    );
   });
   afterEach(() => rmSync(rules, { force: true }));
   after(async () => {

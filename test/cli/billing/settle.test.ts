@@ -49,7 +49,7 @@ describeLong('watershed ledger settle', function () {
 
   const ledger = (line: string): Promise<string> =>
     new Promise((resolve) => {
-      const args = [CLI, 'ledger', ...line.split(' '), '--dir', 'live'];
+      const args = [CLI, 'ledger', ...line.split(' '), '--federation', 'live'];
       execFile(process.execPath, args, { cwd: folder }, (_, out, err) => resolve(out + err));
     });
   const says = (line: string, what: RegExp): Promise<boolean> =>

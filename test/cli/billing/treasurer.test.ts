@@ -20,7 +20,7 @@ describe('the treasurer', function () {
   let federation: Federation;
 
   async function type(line: string, code = 0): Promise<string> {
-    const ran = await runCommandLine(`${line} --dir ~`, folder);
+    const ran = await runCommandLine(`${line} --federation ~`, folder);
     expect(ran.code, `${line}: ${ran.output}`).to.equal(code);
     return ran.output.replace(/\s+/g, ' ');
   }
@@ -46,7 +46,10 @@ describe('the treasurer', function () {
     await type(`ledger subscribe ${ann.id}`);
     await type(`ledger name ${ann.id} "Ann Lee"`);
     expect(await redeem(await invite('"Zoë Müller"'), zoe)).to.equal('open');
-    await until(async () => (await runCommandLine('ledger accounts --dir ~', folder)).code === 0, 60_000);
+    await until(
+      async () => (await runCommandLine('ledger accounts --federation ~', folder)).code === 0,
+      60_000,
+    );
   });
   after(async () => {
     await federation?.stop();

@@ -14,7 +14,7 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { expect } from 'chai';
 import { loadScenario } from '../../../sim/run/load.ts';
-import { readCsv } from '../../../sim/scenario/data/csv.ts';
+import { readCsv } from '../../../formats/csv/csv.ts';
 import { EXAMPLE, exampleFile } from '../../sim/scenario/data/fixture.ts';
 import { itLong } from '../../support/long.ts';
 

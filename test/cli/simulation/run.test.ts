@@ -171,7 +171,7 @@ describe('the command line', function () {
     const digests = [
       ofSeven(),
       runOnce('--json', '--seed', '7', '--until', '20s'),
-      runOnce('--json', '--seed', '7', '--storm'),
+      runOnce('--json', '--seed', '7', '--random-faults'),
     ].map(({ stdout }) => JSON.parse(stdout).digest as string);
     const folders = ['', '-until-20s', '-storm'].map((what) => `runs/pilot-three-clusters-7${what}`);
     expect(readdirSync(join(folder, 'runs'))).to.include.members(folders.map((run) => run.slice(5)));

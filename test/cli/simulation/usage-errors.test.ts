@@ -45,7 +45,7 @@ describeLong('simulator commands after user mistakes', function () {
   });
 
   it('options without effect and huge seed ranges are rejected', () => {
-    const lines = ['--storm', '--until 10s', '--seed 3'].map(
+    const lines = ['--random-faults', '--until 10s', '--seed 3'].map(
       (option) => `run calm.yaml --seeds 1..2 ${option}`,
     );
     lines.push(
@@ -69,7 +69,7 @@ describeLong('simulator commands after user mistakes', function () {
   });
 
   it('fuzz divides its time between scenarios, and reports a skipped baseline comparison', () => {
-    const { output } = run('fuzz calm.yaml drawn.yaml --seeds 1..100000 --minutes 1 --keep');
+    const { output } = run('fuzz calm.yaml drawn.yaml --seeds 1..100000 --minutes 1 --save-baseline');
     expect(output)
       .to.match(/^calm.yaml: seeds 1\.\.\d+/m)
       .and.to.match(/^drawn.yaml: seeds 1\.\.\d+/m);

@@ -52,7 +52,8 @@ function changeLeaf(value: unknown): unknown {
   }
   if (value === null || Object.getPrototypeOf(value) !== Object.prototype) return null;
   for (const [name, item] of Object.entries(value as object)) {
-    const changed = changeLeaf(item);
+    // A variant's kind decides which other fields it has.
+    const changed = name === 'kind' && typeof item === 'string' ? null : changeLeaf(item);
     if (changed !== null) return { ...(value as object), [name]: changed };
   }
   return null;

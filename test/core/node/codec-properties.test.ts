@@ -10,6 +10,7 @@ import { TestPeers } from '../../support/test-peers.ts';
 import { FEDERATION, namesOf } from '../../support/rig.ts';
 import { measureEnvelope } from '../../../sim/base/body-sizes.ts';
 import { itProperty } from '../../support/property.ts';
+import { PROTOCOL } from '../../../core/node/version.ts';
 
 const cast = new TestPeers(namesOf(FEDERATION));
 const encoder = new Encoder(cast);
@@ -104,7 +105,7 @@ describe('properties of the codec', () => {
       fc
         .tuple(fc.constantFrom(...ALL_KINDS), fc.uint8Array({ minLength: 1, maxLength: 200 }))
         .map(([{ kind }, rest]) =>
-          Uint8Array.of(0x57, 1, ...(kind < 128 ? [kind] : [kind | 128, kind >> 7]), ...rest),
+          Uint8Array.of(0x57, PROTOCOL, ...(kind < 128 ? [kind] : [kind | 128, kind >> 7]), ...rest),
         ),
     ),
     (bytes) => {
@@ -120,7 +121,7 @@ describe('properties of the codec', () => {
     (kind) => {
       const writer = new Encoder(cast);
       const bytes = writer.document({ tag: 'integer', least: 0, most: Number.MAX_SAFE_INTEGER }, kind);
-      const refusal = decodeEnvelope(Uint8Array.of(0x57, 1, ...bytes), cast, new Envelope());
+      const refusal = decodeEnvelope(Uint8Array.of(0x57, PROTOCOL, ...bytes), cast, new Envelope());
       if (KINDS[kind] !== undefined) return false;
       expect(refusal).to.equal(typeOfKind(kind) < TYPES.length ? 'unknown-operation' : 'unknown-type');
       return true;

@@ -8,6 +8,7 @@ import * as kinds from '../../../core/schema/kinds.ts';
 import { signed, word, type Shape } from '../../../core/kernel/shape.ts';
 import { TestPeers } from '../../support/test-peers.ts';
 import { envelopeOf, Rig } from '../../support/rig.ts';
+import { PROTOCOL } from '../../../core/node/version.ts';
 
 const cast = new TestPeers(['front', 'ann', 'compute']);
 const encoder = new Encoder(cast);
@@ -19,7 +20,7 @@ function refusalOf(...bytes: (number | Uint8Array)[]): Refusal | null {
   return decodeEnvelope(Uint8Array.from(flat), new TestPeers([]), new Envelope());
 }
 
-const HEAD = [0x57, 1];
+const HEAD = [0x57, PROTOCOL];
 /** Encoded routing header of the first request from `front` to itself. */
 const WAY = [0, ID, 8, 8, 0, 1, 0];
 
@@ -33,7 +34,7 @@ describe('the codec', () => {
       { origin: 1, originBoot: 2, n: 300, attempt: 1 },
     );
     const expected = Buffer.concat([
-      Buffer.from([0x57, 1, kinds.MANIFEST_WANTED, 0]),
+      Buffer.from([0x57, PROTOCOL, kinds.MANIFEST_WANTED, 0]),
       ID,
       Buffer.from([0]),
       ANN,

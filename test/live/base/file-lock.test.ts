@@ -3,7 +3,7 @@ import { existsSync, readdirSync, readFileSync, utimesSync, writeFileSync } from
 import { join } from 'node:path';
 import { expect } from 'chai';
 import { writeOnceDurably } from '../../../live/base/durable-file.ts';
-import { withLock } from '../../../live/base/file-lock.ts';
+import { withLock } from '../../../live/base/lock.ts';
 import { makeFolder, removeFolder } from '../support/pilot.ts';
 
 describe('a file that several processes change', () => {
@@ -21,14 +21,18 @@ describe('a file that several processes change', () => {
     expect(readdirSync(folder)).to.deep.equal([]);
   });
 
-  it('is not blocked by the lock of a dead or stalled process', () => {
+  it('is not blocked by the lock of a dead process', () => {
     const { pid } = spawnSync(process.execPath, ['-e', '']);
-    writeFileSync(lock, `${pid} dead`);
-    expect(withLock(lock, () => 'done')).to.equal('done');
-    writeFileSync(lock, `${process.ppid} stopped`);
-    utimesSync(lock, new Date(), new Date(Date.now() - 60_000));
+    writeFileSync(lock, String(pid));
     expect(withLock(lock, () => 'done')).to.equal('done');
     expect(existsSync(lock)).to.equal(false);
+  });
+
+  it('is never taken from a running holder, however slow', () => {
+    withLock(lock, () => {
+      utimesSync(lock, new Date(0), new Date(0));
+      expect(() => withLock(lock, () => 'done', 100)).to.throw(`is held by process ${process.pid}`);
+    });
   });
 
   it("keeps the first writer's contents with writeOnceDurably", () => {

@@ -2,7 +2,7 @@ import { spawn } from 'node:child_process';
 import { readdirSync, readFileSync, statSync, utimesSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect } from 'chai';
-import { lockFolder } from '../../../live/base/folder-lock.ts';
+import { lockFolder } from '../../../live/base/lock.ts';
 import { makeFolder, removeFolder, until } from '../support/pilot.ts';
 
 describe('a folder lock', () => {
@@ -27,14 +27,12 @@ describe('a folder lock', () => {
       writeFileSync(lock, left);
       lockFolder(folder, 200)();
     }
-    writeFileSync(lock, String(process.ppid));
-    expect(() => lockFolder(folder), 'a lock in the format of earlier versions').to.throw('is in use');
   });
 
   it('can be taken over after a power cut has shortened it to the pid of a running process', () => {
     writeFileSync(lock, '1');
     utimesSync(lock, new Date(0), new Date(0));
-    lockFolder(folder)();
+    lockFolder(folder, 200)();
     expect(readdirSync(folder)).to.deep.equal([]);
   });
 

@@ -53,7 +53,7 @@ describe('billing in a live cluster', function () {
 
   /** Runs `watershed LINE`, with `~` standing for the test folder. Returns the exit code. */
   async function type(line: string): Promise<number> {
-    const place = /^(ask|account|bill|receipts)\b/.test(line) ? '--at' : '--dir';
+    const place = '--federation';
     const ran = await runCommandLine(`${line} ${place} ~`, folder);
     output = ran.output;
     return ran.code;
@@ -244,7 +244,7 @@ describe('billing in a live cluster', function () {
       ['ledger spend 1 jobs --to Berthe --out ~/again.json', /already entered as/],
       ['ledger sign ~/twin.json --key 2', /already entered as/],
       ['ledger spend 2 jobs --to Berthe --out ~/books.csv', /already exists/],
-      ['ledger spend 2 jobs --to Carl --import --out ~/away.json', /stays in the region/],
+      ['ledger spend 2 jobs --to Carl --external --out ~/away.json', /stays in the region/],
       ['ledger tariff --fixed 8EUR --out ~/dear.json', /can be 4\.0250 EUR at most/],
       [`${pay} --on ${new Date().getUTCFullYear() + 2}-01-01`, /in the future/],
       [`${pay} --on 1969-01-01`, /a year from 1970/],

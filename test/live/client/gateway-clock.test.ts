@@ -3,6 +3,7 @@ import { ephemeralIdentity } from '../../../live/base/identity.ts';
 import { findTimeError, readAuthorization } from '../../../live/base/signed-request.ts';
 import { AccountClient } from '../../../live/client/account-client.ts';
 import { reply, ScriptedServer } from '../upstream/scripted-server.ts';
+import { PROTOCOL } from '../../../core/node/version.ts';
 
 describe('a client whose clock is wrong', () => {
   const { now } = Date;
@@ -13,7 +14,8 @@ describe('a client whose clock is wrong', () => {
   };
   before(async () => {
     gateway = await ScriptedServer.start(reply(200, '{"answer":{}}\n'));
-    gateway.onProbe = (response) => response.end(JSON.stringify({ manifest: {}, wallMs: now() }));
+    gateway.onProbe = (response) =>
+      response.end(JSON.stringify({ manifest: {}, protocol: PROTOCOL, wallMs: now() }));
     client = new AccountClient(ephemeralIdentity(), [new URL(gateway.url).origin]);
   });
   after(() => gateway.stop());

@@ -45,7 +45,7 @@ describe('governance in a live cluster', function () {
 
   /** Runs `watershed LINE`, with `~` standing for the test folder. Returns the exit code. */
   async function type(line: string): Promise<number> {
-    const ran = await runCommandLine(`${line} --dir ~`, folder);
+    const ran = await runCommandLine(`${line} --federation ~`, folder);
     output = ran.output;
     return ran.code;
   }
@@ -71,7 +71,7 @@ describe('governance in a live cluster', function () {
       '--sign',
       '--rule policy.quorum=140%',
       '--rule policy.ballot=0s',
-      '--teller france/one '.repeat(3),
+      '--validator france/one '.repeat(3),
     ];
     for (const slip of slips) expect(await type(`charter ~/charter ${slip}`), slip).to.equal(64);
     for (const line of [`~/charter --rule ${rules}`, '~/charter --sign --key 1', '~/charter --sign --key 2'])
@@ -86,8 +86,10 @@ describe('governance in a live cluster', function () {
 
     const third = federation.nodes[2]!;
     process.kill(third.pid, 'SIGSTOP');
-    expect(await type('apply ~/lena.json --name lena --key ~/lena --teller france/four'), output).to.equal(0);
-    expect(await type('apply ~/ben.json --name ben --key ~/ben --teller france/four'), output).to.equal(0);
+    expect(await type('apply ~/lena.json --name lena --key ~/lena --validator france/four'), output).to.equal(
+      0,
+    );
+    expect(await type('apply ~/ben.json --name ben --key ~/ben --validator france/four'), output).to.equal(0);
     expect(await type('propose "More of us" --admit ~/lena.json'), output).to.equal(0);
     const admission = output.slice(0, 4);
     expect(
@@ -329,7 +331,7 @@ describe('governance in a live cluster', function () {
 
   it('`propose` warns of an unknown model or cluster', async () => {
     expect(
-      await type('propose Close --export my/modle=off --peering spian=off --key ~/lena'),
+      await type('propose Close --model-export my/modle=off --peering spian=off --key ~/lena'),
       output,
     ).to.equal(0);
     expect(output).to.contain('has the model my/modle').and.to.contain('is named spian');

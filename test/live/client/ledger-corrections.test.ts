@@ -26,7 +26,7 @@ describe('corrections and repeats in a live ledger', function () {
   });
 
   async function type(line: string, code = 0): Promise<string> {
-    const ran = await runCommandLine(`${line} ${line.startsWith('account') ? '--at' : '--dir'} ~`, folder);
+    const ran = await runCommandLine(`${line} --federation ~`, folder);
     expect(ran.code, `${line}: ${ran.output}`).to.equal(code);
     return ran.output;
   }

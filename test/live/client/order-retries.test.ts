@@ -6,11 +6,18 @@ import { expect } from 'chai';
 import { MODEL, MODEL_STATE } from '../../../core/schema/kinds.ts';
 import { ephemeralIdentity } from '../../../live/base/identity.ts';
 import { Caller } from '../../../live/client/caller.ts';
+import { PROTOCOL } from '../../../core/node/version.ts';
 
 describe('an order over HTTP', () => {
   it('is repeated after each timeout at the node, until its own time limit', async () => {
     const waits: string[] = [];
-    const card = { name: 'gpu', isGuarded: true, load: {}, manifest: { id: ephemeralIdentity().id } };
+    const card = {
+      name: 'gpu',
+      isGuarded: true,
+      load: {},
+      protocol: PROTOCOL,
+      manifest: { id: ephemeralIdentity().id },
+    };
     const server = createServer(({ method, url }, response) => {
       if (method === 'GET') return void response.end(JSON.stringify(card));
       waits.push(url!.split('waitMs=')[1]!);

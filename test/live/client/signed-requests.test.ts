@@ -23,6 +23,7 @@ import {
   type Json,
 } from '../support/pilot.ts';
 import { runCommandLine } from '../support/terminal.ts';
+import { PROTOCOL } from '../../../core/node/version.ts';
 
 describe('a signed inference request', function () {
   this.timeout(90_000);
@@ -50,8 +51,8 @@ describe('a signed inference request', function () {
     ]);
     federation = await startFederation(pilot, { folder });
     await metricsWhen(federation.nodes.slice(0, 3), 'directory_size', (size) => size[''] === 3, 20_000);
-    await type(`ledger tariff --fixed 3EUR --block 0.004EUR --dir ~`);
-    await type(`ledger subscribe ${ann.id} --dir ~`);
+    await type(`ledger tariff --fixed 3EUR --block 0.004EUR --federation ~`);
+    await type(`ledger subscribe ${ann.id} --federation ~`);
     for (const url of federation.gatewayUrls.slice(0, 3)) {
       await askUntil(url, { model: 'near', text: 'Ready?' }, ({ status }) => status === 200);
       await until(async () => 'receipt' in (await ask(url, randomUUID(), { text: 'Open?' })), 20_000);
@@ -96,13 +97,14 @@ describe('a signed inference request', function () {
     let questions = 0;
     const busy = createServer(({ url, method }, reply) => {
       const refusal = { code: method === 'POST' ? 'OVERLOADED' : 'ELSEWHERE', definite: true, detail: '' };
-      if (url === '/v1/node') return void reply.end(JSON.stringify({ manifest: { id: ann.id } }));
+      if (url === '/v1/node')
+        return void reply.end(JSON.stringify({ protocol: PROTOCOL, manifest: { id: ann.id } }));
       if (method === 'POST') questions++;
       reply.writeHead(503).end(JSON.stringify(refusal));
     });
     await once(busy.listen(0, '127.0.0.1'), 'listening');
     const { port } = busy.address() as AddressInfo;
-    const code = await type(`ask Now? --model near --owner ~/ann --at 127.0.0.1:${port}`);
+    const code = await type(`ask Now? --model near --owner ~/ann --federation 127.0.0.1:${port}`);
     busy.close();
     expect([code, questions], output).to.deep.equal([75, 1]);
   });
@@ -133,17 +135,17 @@ describe('a signed inference request', function () {
 
   itLong('has its receipt saved even if the gateway does not store the account', async () => {
     for (const url of (await gateways()).slice(0, 3)) {
-      expect(await type(`ask Where? --model near --owner ~/ann --at ${url}`), output).to.equal(0);
+      expect(await type(`ask Where? --model near --owner ~/ann --federation ${url}`), output).to.equal(0);
       expect(output).to.contain('The receipt is saved with your key');
     }
-    await type('receipts --owner ~/ann --at ~');
+    await type('receipts --owner ~/ann --federation ~');
     expect(output).to.contain('You have 3 receipts');
   });
 
   itLong('is sent abroad only with --region if the user has no account', async () => {
     const brazil = (await gateways())[3]!;
     openIdentity(join(folder, 'ben'));
-    const line = 'ask Secret --model far --owner ~/ben --at ~';
+    const line = 'ask Secret --model far --owner ~/ben --federation ~';
     for (const more of [' --region eu', '']) await type(`${line}${more}`);
     expect(new Set(Object.values(await readMetric(brazil, 'questions_total')))).to.deep.equal(new Set([0]));
     const france = (await gateways())[0]!;

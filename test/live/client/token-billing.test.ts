@@ -45,12 +45,12 @@ describe('billing of generated text', function () {
       'ledger tariff --fixed 1EUR --lifeline 20 --block 1EUR',
       `ledger subscribe ${ann.id} --prepaid 0`,
     ]) {
-      const { code, output } = await runCommandLine(`${line} --dir ~`, folder);
+      const { code, output } = await runCommandLine(`${line} --federation ~`, folder);
       expect(code, output).to.equal(0);
     }
     for (const url of federation.gatewayUrls) {
       const isOpen = async () =>
-        (await runCommandLine(`account --owner ~/ann --at ${url}`, folder)).code === 0;
+        (await runCommandLine(`account --owner ~/ann --federation ${url}`, folder)).code === 0;
       expect(await until(isOpen, 30_000)).to.equal(true);
     }
   });
@@ -67,7 +67,7 @@ describe('billing of generated text', function () {
       CHAT,
       '--max-tokens',
       `${maxTokens}`,
-      '--at',
+      '--federation',
       federation.gatewayUrls[0]!,
       ...more,
     ];

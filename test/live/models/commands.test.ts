@@ -54,7 +54,7 @@ describe('commands that take models', function () {
 
   describe('model publish', () => {
     let federation: Federation;
-    const run = (line: string) => runCommandLine(`model ${line} --dir ~/two`, folder);
+    const run = (line: string) => runCommandLine(`model ${line} --federation ~/two`, folder);
     before(async () => (federation = await startTwoClusters(join(folder, 'two'))));
     after(() => federation?.stop());
 
@@ -136,7 +136,7 @@ describe('commands that take models', function () {
       });
 
     function startLive(...flags: string[]) {
-      const words = ['live', CHAT_SCENARIO, '--dir', join(folder, 'live'), '--port', '0', ...flags];
+      const words = ['live', CHAT_SCENARIO, '--federation', join(folder, 'live'), '--port', '0', ...flags];
       const child = spawn(process.execPath, [pathOf('cli/watershed.js'), ...words]);
       const live = { child, output: '', closed: once(child, 'close') };
       const reported = new Promise<void>((resolve) => {

@@ -52,7 +52,7 @@ describe('the processes of a live federation', function () {
 
   itLong('`watershed live` prints a gateway URL, and Ctrl-C stops all nodes within 5 s', async () => {
     const scenario = 'scenarios/pilot-three-clusters.yaml';
-    const command = start('cli/watershed.js', 'live', scenario, '--port', '0', '--dir', folder);
+    const command = start('cli/watershed.js', 'live', scenario, '--port', '0', '--federation', folder);
     const reported: string[] = [];
     for await (const line of createInterface(command.stdout!)) {
       reported.push(line);
@@ -85,7 +85,7 @@ describe('the processes of a live federation', function () {
         'cli/watershed.js',
         'live',
         'scenarios/pilot-three-clusters.yaml',
-        '--dir',
+        '--federation',
         folder,
       );
       let url: string | undefined;
@@ -131,7 +131,7 @@ describe('the processes of a live federation', function () {
       'scenarios/pilot-three-clusters.yaml',
       '--port',
       '0',
-      '--dir',
+      '--federation',
       folder,
     );
     await once(createInterface(command.stdout!), 'line');

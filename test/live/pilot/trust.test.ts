@@ -41,7 +41,10 @@ describeLong('trust in a live cluster', function () {
   });
 
   async function type(line: string, code = 0): Promise<string> {
-    const ran = await runCommandLine(line.startsWith('trust vouch') ? line : `${line} --dir ~`, folder);
+    const ran = await runCommandLine(
+      line.startsWith('trust vouch') ? line : `${line} --federation ~`,
+      folder,
+    );
     expect(ran.code, ran.output).to.equal(code);
     return ran.output;
   }
@@ -82,7 +85,8 @@ describeLong('trust in a live cluster', function () {
     expect(voted.includes('not audited'), 'the warning to a voter').to.equal(output.includes('not audited'));
     await type(`vote ${title} yes --key 3`);
     height++;
-    const isDecided = async () => (await runCommandLine(`decisions ${height} --dir ~`, folder)).code === 0;
+    const isDecided = async () =>
+      (await runCommandLine(`decisions ${height} --federation ~`, folder)).code === 0;
     expect(await until(isDecided, 40_000)).to.equal(true);
     return output;
   }
@@ -251,7 +255,7 @@ describeLong("a scenario's vouch in a live cluster", function () {
       for (let start = 0; start < 2; start++) {
         const federation = await startFederation(scenario, { folder });
         try {
-          const show = async () => (await runCommandLine('trust show --dir ~', folder)).output;
+          const show = async () => (await runCommandLine('trust show --federation ~', folder)).output;
           expect(
             await until(async () => /france\/gpu +peer/.test(await show()), 30_000),
             await show(),

@@ -25,7 +25,7 @@ describe('invitation links', function () {
   });
 
   async function type(line: string, code = 0): Promise<string> {
-    const ran = await runCommandLine(`${line} --dir ~`, folder);
+    const ran = await runCommandLine(`${line} --federation ~`, folder);
     expect(ran.code, ran.output).to.equal(code);
     return ran.output.replace(/\s+/g, ' ');
   }

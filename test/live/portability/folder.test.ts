@@ -72,7 +72,7 @@ describe('packing a folder into a pod tree', () => {
         new RegExp(`^with ${file}/${file}: .* is an unsupported RDF format`),
       );
     expect(await errorOf('old.ttl', Buffer.from('# O\xf9 ?\n', 'latin1'))).to.equal(
-      'with old.ttl/old.ttl: this is not UTF-8: line 1 has the byte F9, “ù” in Windows-1252: save it as UTF-8',
+      'with old.ttl/old.ttl: this is not UTF-8: see line 1: save it as UTF-8',
     );
   });
 });

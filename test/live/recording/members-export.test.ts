@@ -44,7 +44,7 @@ describe("the export of a pilot's members", function () {
     { name: 'Dimitri', prepaid: 0, requests: 1 },
     { name: 'Eleanor', prepaid: 20_000, requests: 3 },
   ].map((one) => ({ ...one, key: join(folder, one.name), id: openIdentity(join(folder, one.name)).id }));
-  const operator = ['--dir', folder];
+  const operator = ['--federation', folder];
   const file = join(folder, 'coop.yaml');
   const table = join(folder, 'coop-members.csv');
   const exportMembers = (...more: string[]) =>
@@ -85,7 +85,7 @@ describe("the export of a pilot's members", function () {
     }
     const real: number[] = [];
     for (const { key, requests } of members) {
-      const member = ['--owner', key, '--at', folder];
+      const member = ['--owner', key, '--federation', folder];
       await eventually('the account', () => must('account', ...member), WAIT_MS);
       for (let i = 0; i < requests; i++) {
         const words = ['ask', `Secret${' river'.repeat(3 * i + 1)}?`, '--model', 'near', '--region', 'eu'];
@@ -98,9 +98,10 @@ describe("the export of a pilot's members", function () {
       async () => {
         real.length = 0;
         for (const { key } of members) {
-          await must('receipts', '--fetch', '--owner', key, '--at', folder);
+          await must('receipts', '--fetch', '--owner', key, '--federation', folder);
           real.push(
-            JSON.parse((await must('bill', '--json', '--owner', key, '--at', folder)).out).billedMicros,
+            JSON.parse((await must('bill', '--json', '--owner', key, '--federation', folder)).out)
+              .billedMicros,
           );
         }
         const ran = await exportMembers('--force');

@@ -150,9 +150,11 @@ describe('a live federation with upstream servers', function () {
   it("R5.3-6: bills the server's token counts, and bills a cancelled stream too", async () => {
     const type = async (line: string) => (await runCommandLine(line, nodesFolder)).code;
     const ann = openIdentity(join(nodesFolder, 'ann'));
-    expect(await type('ledger tariff --fixed 1EUR --lifeline 20 --block 0.004EUR --dir ~')).to.equal(0);
-    expect(await type(`ledger subscribe ${ann.id} --prepaid 0 --dir ~`)).to.equal(0);
-    await until(async () => (await type('account --owner ~/ann --at ~')) === 0, 30_000);
+    expect(await type('ledger tariff --fixed 1EUR --lifeline 20 --block 0.004EUR --federation ~')).to.equal(
+      0,
+    );
+    expect(await type(`ledger subscribe ${ann.id} --prepaid 0 --federation ~`)).to.equal(0);
+    await until(async () => (await type('account --owner ~/ann --federation ~')) === 0, 30_000);
     const calls = new GatewayCalls(ann, [url]);
     const askAs = (key: string, onText: (text: string) => void) => {
       const body = Buffer.from(
@@ -169,7 +171,7 @@ describe('a live federation with upstream servers', function () {
     server.script = (response) => response.write(events({ ...usage(17, 3), ...delta({ content: 'abc' }) }));
     await errorOf(askAs('cancelled', () => expect.fail('the client hangs up')));
     const billed = async () => {
-      await type('receipts --take --export ~/receipts.json --force --owner ~/ann --at ~');
+      await type('receipts --take --export ~/receipts.json --force --owner ~/ann --federation ~');
       const { receipts } = JSON.parse(readFileSync(join(nodesFolder, 'receipts.json'), 'utf8')) as {
         receipts: Json[];
       };
@@ -258,7 +260,7 @@ describe('a live federation with upstream servers', function () {
     });
     openIdentity(join(nodesFolder, 'ann'));
     const printed = async () =>
-      JSON.stringify(await runCommandLine('ask Why --model near --owner ~/ann --at ~', nodesFolder));
+      JSON.stringify(await runCommandLine('ask Why --model near --owner ~/ann --federation ~', nodesFolder));
     expect(await printed()).to.match(/all its tokens on reasoning.*--max-tokens/);
     server.script = think('Because');
     expect(await printed())

@@ -730,9 +730,11 @@ describe('loading from disk', () => {
 
   it('rejects a file that is empty, binary, not UTF-8 or over 1 MiB', () => {
     expect(problemOf(write('empty.yaml', ''))).to.equal('this file is empty');
-    expect(problemOf(write('nul.yaml', 'a: \0'))).to.equal('this is a binary file');
+    expect(problemOf(write('nul.yaml', 'a: \0'))).to.equal(
+      'this is a binary file, or text in an unsupported encoding',
+    );
     expect(problemOf(write('latin1.yaml', new Uint8Array([0x61, 0x3a, 0x20, 0xe9, 0x0a])))).to.equal(
-      'this is not UTF-8: line 1 has the byte E9, “é” in Windows-1252',
+      'this is not UTF-8: see line 1',
     );
     const size = 1_048_577;
     expect(problemOf(write('huge.yaml', '#'.repeat(size)))).to.equal('this file has 1048577 bytes');

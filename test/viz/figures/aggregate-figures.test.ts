@@ -7,12 +7,13 @@ import type { MonthRecord } from '../../../sim/aggregate/records.ts';
 import { monthCharts } from '../../../viz/figures/aggregate-charts.ts';
 import { summarizePair, type AggregatePair } from '../../../viz/figures/aggregate-pair.ts';
 import { summarizeRun } from '../../../viz/figures/aggregate-summary.ts';
-import { figureFile, formatNumber } from '../../../viz/figures/chart.ts';
+import { figureFile } from '../../../viz/figures/chart.ts';
 import { combineMarks, commonMarks } from '../../../viz/figures/mark-lanes.ts';
 import { byMonth, MONTH_CHART_HEIGHT, monthAxes, QUANTITIES } from '../../../viz/figures/months.ts';
 import { readAggregatePair } from '../../../viz/study/aggregate-reader.ts';
 import { runCommandLine } from '../../live/support/terminal.ts';
 import { readCsv, watershed } from '../support/study-folders.ts';
+import { formatFigure } from '../../../formats/quantity-text.ts';
 
 const TRANSFERS = QUANTITIES.findIndex(({ name }) => name === 'transfers');
 
@@ -49,7 +50,7 @@ describe('the figures of aggregate runs', function () {
       ({ metric }) => metric.name === 'island: net levy, EUR',
     )!;
     expect(text)
-      .to.contain(`was island: it received ${formatNumber(Math.abs(value!))}`)
+      .to.contain(`was island: it received ${formatFigure(Math.abs(value!))}`)
       .and.contain('payer was capital');
     expect(quantity).to.equal('transfers');
   });

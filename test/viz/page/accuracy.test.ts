@@ -106,12 +106,12 @@ describe('dashboard accuracy @browser', function () {
   it('a link to another run or an unknown request shows a notice', async () => {
     const { digest } = recordRun(join(folder, 'tiny'), tinyScenario());
     const url = await serve('tiny');
-    const own = await openPage(`${url}#run=${digest}&t=30&request=r1`);
+    const own = await openPage(`${url}#run=${digest}&t=30&select=request:r1`);
     expect(await own.getAttribute(at('request-trace-outcome'), 'data-outcome')).not.to.equal(null);
-    const other = await openPage(`${url}#run=0123456789abcdef&t=30&request=r1`);
+    const other = await openPage(`${url}#run=0123456789abcdef&t=30&select=request:r1`);
     expect(await other.textContent('.notice')).to.include('another run, 0123456789abcdef');
     expect(await other.isVisible(at('request-trace'))).to.equal(false);
-    const none = await openPage(`${url}#t=30&request=r99999`);
+    const none = await openPage(`${url}#t=30&select=request:r99999`);
     expect(await none.textContent('.notice')).to.include('no request r99999');
   });
 
@@ -223,7 +223,7 @@ describe('dashboard accuracy @browser', function () {
       .map((line) => JSON.parse(line) as RequestTrace)
       .filter(({ outcome }) => outcome === 'OPEN');
     expect(open).not.to.have.length(0);
-    const page = await openPage(`${await serve('short')}#request=${open[0].id}`);
+    const page = await openPage(`${await serve('short')}#select=request:${open[0].id}`);
     const text = await page.textContent(at('request-trace'));
     expect(text).to.include('Still open when the run ended').and.not.to.include('Failed');
     await page.keyboard.press('Escape');

@@ -11,11 +11,11 @@ import type { AggregateResult } from '../../../sim/aggregate/simulation.ts';
 import { SHIPPED } from '../../../sim/scenario/bundled.ts';
 import { measuresOf } from '../../../sim/study/metric.ts';
 import { serveExplorer } from '../../../viz/explorer-file.ts';
-import { formatNumber } from '../../../viz/figures/chart.ts';
 import { runCommandLine } from '../../live/support/terminal.ts';
 import { expectAccessible } from '../support/accessibility.ts';
 import { startBrowser, type TestBrowser } from '../support/browser.ts';
 import { CO_OP } from '../support/study-folders.ts';
+import { formatFigure } from '../../../formats/quantity-text.ts';
 
 type Row = Record<string, number>;
 type CliRun = Pick<AggregateResult, 'digest' | 'events' | 'measurements'> &
@@ -115,7 +115,7 @@ describe('the policy explorer @browser', function () {
     const meansOf = (name: string) =>
       [baseline, chosen].map((runs) => mean(runs, (run) => measuresOf(run.measurements)[name]));
     const format = (name: string) =>
-      meansOf(name).map((one) => (one === undefined ? '–' : formatNumber(one)));
+      meansOf(name).map((one) => (one === undefined ? '–' : formatFigure(one)));
     for (const { metric } of chosen[0].measurements.filter((one) => !one.metric.isDetail)) {
       const cells = await page
         .locator(`${at('figures')} tr:has(b:text-is("${metric.name}")) td`)

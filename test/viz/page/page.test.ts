@@ -205,7 +205,7 @@ describe('the dashboard @browser', function () {
   });
 
   it('opens at the time and request given in the URL', async () => {
-    const other = await openPage(`${served.url}#t=60&request=r1`);
+    const other = await openPage(`${served.url}#t=60&select=request:r1`);
     await other.waitForSelector(at('request-trace-outcome'));
     expect(await other.getAttribute(at('clock'), 'data-us')).to.equal('60000000');
     await other.close();

@@ -37,9 +37,9 @@ describe('a stopped pilot @browser', function () {
     const federation = await startFederation({ ...pilot, clusters }, { folder });
     try {
       const { id } = openIdentity(join(folder, 'ann'));
-      const asAnn = '--at ~ --owner ~/ann';
-      await must('ledger tariff --fixed 3EUR --lifeline 20 --block 0.004EUR --dir ~');
-      await must(`ledger subscribe ${id} --prepaid 0 --dir ~`);
+      const asAnn = '--federation ~ --owner ~/ann';
+      await must('ledger tariff --fixed 3EUR --lifeline 20 --block 0.004EUR --federation ~');
+      await must(`ledger subscribe ${id} --prepaid 0 --federation ~`);
       writeFileSync(join(folder, 'entry.txt'), PROMPT);
       await must(`pod create ${POD} --home eu/fr --encrypt ${asAnn}`);
       await must(`pod write ${POD} ~/entry.txt ${asAnn}`);

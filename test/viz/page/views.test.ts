@@ -97,7 +97,7 @@ describe('dashboard views @browser', function () {
   });
 
   it('URLs from earlier releases, which name no view, still work', async () => {
-    const page = await openPage(`${served.url}#t=12&tab=events&outcome=OK&node=france%2Fcompute`);
+    const page = await openPage(`${served.url}#t=12&tab=events&outcome=OK&select=node:france%2Fcompute`);
     await page.waitForSelector(`${at('reasons')} h2:has-text("france/compute")`);
     await page.keyboard.press('Escape');
     await page.waitForSelector(`${at('tab-events')}[aria-selected="true"]`);

@@ -1,5 +1,5 @@
-import { formatCount } from '../../words/clock.ts';
 import type { Sequence, SequenceRow } from './sequence.ts';
+import { formatNumber } from '../../../formats/quantity-text.ts';
 
 const MAX_ROWS = 300;
 const MAX_LANES = 20;
@@ -20,7 +20,7 @@ export function boundRows(all: readonly SequenceRow[], excess: number): Omit<Seq
   }
   const rows = all.filter((row) => kept.has(row));
   const omitted = all.reduce((sum, row) => sum + (kept.has(row) ? 0 : row.count), excess);
-  const note = `${formatCount(omitted)} more messages are left out, because a chart has at most ${MAX_ROWS} rows and ${MAX_LANES} lanes. The causal chain and lost messages come first.`;
+  const note = `${formatNumber(omitted)} more messages are left out, because a chart has at most ${MAX_ROWS} rows and ${MAX_LANES} lanes. The causal chain and lost messages come first.`;
   return { lanes: orderLanes(rows), rows, notes: omitted === 0 ? [] : [note] };
 }
 

@@ -8,8 +8,6 @@ import { showInitialView } from '../overview/panel.ts';
 const PAUSE_MS = 400;
 /** URL parameters that are not view options. */
 const OWN = ['run', 'view', 't', 'span', 'select'];
-/** Older URLs have no `view` parameter, and give the selection as e.g. `node=france/front`. */
-const EARLIER_KINDS = ['request', 'pod', 'model', 'node', 'agent', 'cluster', 'link', 'pod-request'];
 
 /** Two-way sync of the store with the URL fragment, e.g. `#run=a1ed9d216f0d71d5&view=map&t=540&select=request:r3626`. */
 export async function syncWithUrl(dashboard: Dashboard): Promise<void> {
@@ -72,15 +70,12 @@ async function applyUrl({ store, views, root }: Dashboard): Promise<boolean> {
 }
 
 function optionsIn(wanted: URLSearchParams): Record<string, string> {
-  const others = wanted.has('view') ? OWN : [...OWN, ...EARLIER_KINDS];
-  return Object.fromEntries([...wanted].filter(([name]) => !others.includes(name)));
+  return Object.fromEntries([...wanted].filter(([name]) => !OWN.includes(name)));
 }
 
 function subjectIn(wanted: URLSearchParams): Subject | null {
   const [, kind, name] = /^([^:]+):(.+)$/.exec(wanted.get('select') ?? '') ?? [];
-  if (kind !== undefined) return { kind, name };
-  const earlier = wanted.has('view') ? undefined : EARLIER_KINDS.find((one) => wanted.has(one));
-  return earlier === undefined ? null : { kind: earlier, name: wanted.get(earlier)! };
+  return kind === undefined ? null : { kind, name };
 }
 
 function hashOf(store: Store): string {

@@ -19,7 +19,7 @@ import {
   type Plan,
   type Positions,
 } from '../../explorer/plan.ts';
-import { formatNumber, formatSigned } from '../../figures/chart.ts';
+import { formatSigned } from '../../figures/chart.ts';
 import { explainIncomes, hasIncomes, isShown } from '../../figures/incomes.ts';
 import { labelOfMetric } from '../../figures/names.ts';
 import { leadWithShift, markShift, SHIFT_MARK, withShiftLegend } from '../../figures/shifts.ts';
@@ -27,10 +27,11 @@ import { element } from '../elements.ts';
 import { quote } from '../study/assumptions.ts';
 import { assemblyCards } from '../study/decision-cards.ts';
 import { listOf, tableOf, type Content } from '../study/parts.ts';
+import { formatFigure } from '../../../formats/quantity-text.ts';
 
 function formatMean(runs: readonly ExploredRun[], name: string): string {
   const value = meanOf(runs, name);
-  return value === undefined ? '–' : formatNumber(value);
+  return value === undefined ? '–' : formatFigure(value);
 }
 
 export function clusterTables({ clusters, currency }: Plan, runs: PairedRuns): HTMLElement[] {
@@ -47,7 +48,7 @@ export function clusterTables({ clusters, currency }: Plan, runs: PairedRuns): H
     markShift(shiftOf(sides, name), sides.map((own) => formatMean(own, name)).join(' → '));
   const figures = clusters.map(({ name, label, income }) => [
     label,
-    income === null ? '–' : formatNumber(Math.round(income)),
+    income === null ? '–' : formatFigure(Math.round(income)),
     ...metrics.map((metric) => cellOf(`${name}: ${metric}`)),
   ]);
   const totals = tableOf(

@@ -1,4 +1,4 @@
-import { formatClock, formatCount } from '../../words/clock.ts';
+import { formatClock } from '../../words/clock.ts';
 import { element, headingOf } from '../elements.ts';
 import { drawEvent } from '../event-rows.ts';
 import { describeFault } from '../fault-bands.ts';
@@ -6,6 +6,7 @@ import { labelOf, PLACES } from '../../words/outcomes.ts';
 import type { Store } from '../store.ts';
 import { describeEffect } from '../../words/faults.ts';
 import { paragraphOf } from './members.ts';
+import { formatNumber } from '../../../formats/quantity-text.ts';
 
 const MOST_ROWS = 100;
 
@@ -41,7 +42,7 @@ function describeOutcomes(store: Store, when: string, fromUs: number, untilUs: n
   const share = `${((100 * answered) / all).toFixed(1)} %`;
   const span = `${formatClock(fromUs - store.startUs)} – ${formatClock(untilUs - store.startUs)}`;
   return [
-    paragraphOf(`${when}, ${span}: ${share} of ${formatCount(all)} requests were answered.`),
-    ...errors.map(([code, count]) => paragraphOf(`${formatCount(count)} ${labelOf(code)}`, 'under')),
+    paragraphOf(`${when}, ${span}: ${share} of ${formatNumber(all)} requests were answered.`),
+    ...errors.map(([code, count]) => paragraphOf(`${formatNumber(count)} ${labelOf(code)}`, 'under')),
   ];
 }

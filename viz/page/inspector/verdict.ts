@@ -1,10 +1,10 @@
 import { describePieces } from '../../../sim/base/stream-pieces.ts';
-import { formatCount } from '../../words/clock.ts';
 import { element, headingOf, messageOf, textOf } from '../elements.ts';
 import { drawEvent } from '../event-rows.ts';
 import { amountOf } from '../sentence.ts';
 import type { RunSummary, Store } from '../store.ts';
 import { paragraphOf } from './members.ts';
+import { formatNumber } from '../../../formats/quantity-text.ts';
 
 type Counted = readonly [name: string, count: NonNullable<RunSummary['invariants']>[string]];
 
@@ -34,7 +34,7 @@ export function drawVerdict(store: Store, name: string): HTMLElement[] {
       : [headingOf(heading, those.length), messageOf(those.map(([one]) => one).join(', '))];
   return [
     paragraphOf(
-      `The run exercised ${tested.length} of ${all.length} invariants, and checked them ${formatCount(checks)} times.`,
+      `The run exercised ${tested.length} of ${all.length} invariants, and checked them ${formatNumber(checks)} times.`,
     ),
     ...(summary.fast?.omits ?? []).map((omission) => paragraphOf(`Fast mode omitted ${omission}.`)),
     ...[...(summary.warnings ?? []), ...describePieces(summary)].map((text) => paragraphOf(text)),
@@ -59,7 +59,8 @@ function drawInvariant({ header, summary }: Store, [name, { checked, violated }]
   const statement = header.guarantees?.find((one) => one.name === name)?.statement ?? '';
   const isLost = summary?.beyondModel?.losses.some(({ invariant }) => invariant === name) === true;
   const passed = isLost ? 'lost beyond the fault model' : `held in ${amountOf(checked, 'check')}`;
-  const result = violated === 0 ? passed : `failed ${formatCount(violated)} of ${amountOf(checked, 'check')}`;
+  const result =
+    violated === 0 ? passed : `failed ${formatNumber(violated)} of ${amountOf(checked, 'check')}`;
   const sentence = statement === '' ? '' : `${statement[0].toUpperCase()}${statement.slice(1)}.`;
   return element(
     'li',

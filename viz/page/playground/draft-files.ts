@@ -1,6 +1,6 @@
 import { problemOfFile } from '../../../formats/source.ts';
 import { decodeText } from '../../../formats/text-encoding.ts';
-import { DataError } from '../../../sim/scenario/data/data-error.ts';
+import { DataError } from '../../../formats/csv/data-error.ts';
 import type { ScenarioFiles } from '../../../sim/scenario/resolve-text.ts';
 import type { Draft } from './messages.ts';
 

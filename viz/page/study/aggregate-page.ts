@@ -11,7 +11,7 @@ import {
 } from '../../figures/aggregate-charts.ts';
 import { pairCharts, summarizePair, type AggregatePair } from '../../figures/aggregate-pair.ts';
 import { summarizeRun, type Sentence } from '../../figures/aggregate-summary.ts';
-import { formatNumber, formatSigned, type Chart } from '../../figures/chart.ts';
+import { formatSigned, type Chart } from '../../figures/chart.ts';
 import { explainIncomes, isShown } from '../../figures/incomes.ts';
 import { QUANTITIES } from '../../figures/months.ts';
 import { labelOfMetric } from '../../figures/names.ts';
@@ -23,6 +23,7 @@ import { showCharts } from './chart-card.ts';
 import { assemblyCards, billCards } from './decision-cards.ts';
 import { foldedWarnings, openingOf, personalDataNotice } from './opening.ts';
 import { follow, listOf, pickerOf, sectionOf, tableOf, type Picker } from './parts.ts';
+import { formatFigure } from '../../../formats/quantity-text.ts';
 
 export function showAggregateRun(root: HTMLElement, run: AggregateRun, isOfStudy: boolean): void {
   const { scenario, seed, about, warnings, reasons, measurements } = run;
@@ -62,7 +63,7 @@ export function showAggregateRun(root: HTMLElement, run: AggregateRun, isOfStudy
     .filter(({ metric }) => isShown(run, metric))
     .map(({ metric, value }) => [
       labelOfMetric(labelOf(metric)),
-      value === null ? 'no value' : formatNumber(value),
+      value === null ? 'no value' : formatFigure(value),
       metric.meaning,
     ]);
   root.append(
@@ -114,7 +115,7 @@ export function showAggregatePair(root: HTMLElement, pair: AggregatePair): void 
       sides[0]?.metric.per,
       sides.map((one) => one?.denominator),
     );
-    const cells = [a, b].map((value) => (value === null ? 'no value' : formatNumber(value)));
+    const cells = [a, b].map((value) => (value === null ? 'no value' : formatFigure(value)));
     return a === b
       ? []
       : [[name, ...cells, a === null || b === null ? '' : markShift(shift, formatSigned(b - a))]];

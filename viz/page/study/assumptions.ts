@@ -1,8 +1,9 @@
 /** The part of a study's page that says how its results were obtained. */
-import { counted, formatNumber } from '../../figures/chart.ts';
+import { counted } from '../../figures/chart.ts';
 import type { Factor, StudyData } from '../../figures/study-data.ts';
 import { element } from '../elements.ts';
 import { listOf, sectionOf, type Content } from './parts.ts';
+import { formatFigure } from '../../../formats/quantity-text.ts';
 
 const MAX_LISTED = 12;
 
@@ -15,7 +16,7 @@ function describeFactor({ path, levels }: Factor): Content {
   const values = levels
     .slice(0, MAX_LISTED)
     .map(({ value, label }) => (label === value ? value : `${label} is ${value}`));
-  const rest = levels.length > MAX_LISTED ? `; and ${formatNumber(levels.length - MAX_LISTED)} more` : '';
+  const rest = levels.length > MAX_LISTED ? `; and ${formatFigure(levels.length - MAX_LISTED)} more` : '';
   return element('span', '', element('code', '', path), `: ${values.join('; ')}${rest}`);
 }
 

@@ -2,11 +2,11 @@
 import { billChart } from '../../figures/bill-chart.ts';
 import { formatCents, formatChange } from '../../figures/bills.ts';
 import type { Board, BoardCluster, BoardTariff } from '../../figures/board.ts';
-import { formatNumber } from '../../figures/chart.ts';
 import { element } from '../elements.ts';
 import { showCharts } from './chart-card.ts';
 import { openingOf } from './opening.ts';
 import { listOf, sectionOf, tableOf } from './parts.ts';
+import { formatFigure } from '../../../formats/quantity-text.ts';
 
 export function showBoard(root: HTMLElement, board: Board): void {
   const { scenario, about, clusters, notes } = board;
@@ -42,7 +42,7 @@ function showTariff(root: HTMLElement, board: Board, cluster: BoardCluster, tari
   if (everyone === null) return;
   const rows = [...splits.flatMap((one) => one.rows), everyone].map(({ label, members, before, after }) => [
     label,
-    formatNumber(members),
+    formatFigure(members),
     formatCents(before),
     formatCents(after),
     formatChange(after - before),

@@ -1,6 +1,6 @@
 /** Sections, pickers and tables for the pages of studies and aggregate runs. */
-import { formatNumber } from '../../figures/chart.ts';
 import { buttonOf, element } from '../elements.ts';
+import { formatFigure } from '../../../formats/quantity-text.ts';
 
 export type Content = Node | string;
 
@@ -63,7 +63,7 @@ export function tableOf(
   scroller.setAttribute('aria-label', title);
   const card = element('div', 'card', element('h3', '', title), scroller);
   if (rows.length <= FIRST_ROWS) return card;
-  const more = card.appendChild(buttonOf('action', {}, `Show all ${formatNumber(rows.length)} rows`));
+  const more = card.appendChild(buttonOf('action', {}, `Show all ${formatFigure(rows.length)} rows`));
   more.addEventListener('click', () => {
     for (const row of rows.slice(FIRST_ROWS)) body.append(rowOf(row));
     scroller.focus({ preventScroll: true });

@@ -1,7 +1,7 @@
 /** The page of a study. */
 import { explainStudyIncomes, isByIncome } from '../../figures/incomes.ts';
 import { companionOf, labelOf } from '../../../sim/study/metric.ts';
-import { counted, formatNumber } from '../../figures/chart.ts';
+import { counted } from '../../figures/chart.ts';
 import { MAX_LINES, QUANTITIES } from '../../figures/months.ts';
 import type { Viewer } from '../../figures/rerun-state.ts';
 import { metricCharts, monthsChart } from '../../figures/study-charts.ts';
@@ -20,6 +20,7 @@ import { personalDataNotice } from './opening.ts';
 import { follow, listOf, pickerOf, sectionOf, tableOf, type Content } from './parts.ts';
 import { RunPanel } from './run-panel.ts';
 import { metricTable, overviewTables } from './study-tables.ts';
+import { formatFigure } from '../../../formats/quantity-text.ts';
 
 const MAX_OPEN_WARNINGS = 4;
 
@@ -50,17 +51,17 @@ function headerOf(study: StudyData, viewer: Viewer | null): HTMLElement {
       : `${counted(failed, 'run')} did not pass.`,
     comparisons.count === 0
       ? ''
-      : `Of ${counted(comparisons.count, 'difference')} tested, ${formatNumber(study.significantCount)} ${study.significantCount === 1 ? 'is' : 'are'} too large to be explained by chance.`,
+      : `Of ${counted(comparisons.count, 'difference')} tested, ${formatFigure(study.significantCount)} ${study.significantCount === 1 ? 'is' : 'are'} too large to be explained by chance.`,
   ];
   const limits = [
     ...(done < total
       ? [
-          `The study stopped after ${formatNumber(done)} of ${counted(total, 'run')}. Repeat its command to resume.`,
+          `The study stopped after ${formatFigure(done)} of ${counted(total, 'run')}. Repeat its command to resume.`,
         ]
       : []),
     ...(variants.length < variantCount
       ? [
-          `This page has only the first ${counted(variants.length, 'variant')}. The study's CSV tables have all ${formatNumber(variantCount)}.`,
+          `This page has only the first ${counted(variants.length, 'variant')}. The study's CSV tables have all ${formatFigure(variantCount)}.`,
         ]
       : []),
     ...(viewer === null || viewer.obstacle === null ? [] : [viewer.obstacle]),

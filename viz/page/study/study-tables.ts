@@ -1,13 +1,14 @@
 import { withDecisionsBeforeWelfare } from '../../../sim/study/decision-metrics.ts';
 import { findShift } from '../../../sim/study/denominators.ts';
 import { companionOf, labelOf } from '../../../sim/study/metric.ts';
-import { formatNumber, formatSigned } from '../../figures/chart.ts';
+import { formatSigned } from '../../figures/chart.ts';
 import { formatMean, formatP } from '../../figures/interval-charts.ts';
 import { markShift, withShiftLegend } from '../../figures/shifts.ts';
 import { findBaselineShift, type Effect, type StudyData } from '../../figures/study-data.ts';
 import { buttonOf, element } from '../elements.ts';
 import { tableOf, type Content } from './parts.ts';
 import { quantileOfSorted } from '../../../core/kernel/quantile.ts';
+import { formatFigure } from '../../../formats/quantity-text.ts';
 
 /** The table of all metrics has a column for each variant, up to this number. */
 const MAX_COLUMNS = 40;
@@ -50,7 +51,7 @@ export function metricTable(
     String(means[metric]?.count ?? 0),
     formatMean(means[metric]),
     ...(companion === undefined ? [] : [formatMean(means[metrics.indexOf(companion)])]),
-    ...(shift === undefined ? [] : [formatNumber(denominators[metric] ?? 0)]),
+    ...(shift === undefined ? [] : [formatFigure(denominators[metric] ?? 0)]),
     means[metric]?.method ?? '',
     ...(!hasEffects ? [] : base === null ? ['baseline', '', '', ''] : effectCells(effects[metric])),
   ]);

@@ -81,7 +81,7 @@ describe('watershed model', function () {
     expect(output.join(' ')).to.match(/No node runs it yet/);
     expect(await type('check', 'two', OPERATOR, MODEL)).to.equal(0);
     expect(output.join(' ')).to.match(/the stable version is 1/);
-    expect(await type('point', 'one', PUBLISHER_FOLDER, MODEL, 2)).to.equal(0);
+    expect(await type('promote', 'one', PUBLISHER_FOLDER, MODEL, 2)).to.equal(0);
     expect(await type('update', 'one', OPERATOR, MODEL)).to.equal(0);
     expect(output.join(' ')).to.match(/france\/one runs version 2, loaded,/);
     // Update first: the node would not remove the region's only required replica of version 1.
@@ -99,7 +99,7 @@ describe('watershed model', function () {
     expect(output.join(' ')).to.match(/using its publisher's key/);
     expect(await type('pull', 'one', 'stranger', MODEL)).to.equal(1);
     expect(output[0]).to.match(/^NOT_ADMITTED/);
-    expect(await type('point', 'one', PUBLISHER_FOLDER, MODEL, 9)).to.equal(64);
+    expect(await type('promote', 'one', PUBLISHER_FOLDER, MODEL, 9)).to.equal(64);
     expect(output.join(' ')).to.match(/has no version 9; it has 2, 1/);
   });
 
@@ -162,7 +162,7 @@ describe('watershed model', function () {
     expect(withdrawn.map(({ version }) => version)).to.deep.equal([1, 1]);
     expect(await type('revoke', 'one', PUBLISHER_FOLDER, 'my/wide-v1', 1, 86_400)).to.equal(0);
     expect(output.join(' '), 'the earlier revocation date applies').to.contain(withdrawn[0]!.withdrawnFrom);
-    expect(await type('point', 'one', PUBLISHER_FOLDER, 'my/wide-v1', 1)).to.equal(0);
+    expect(await type('promote', 'one', PUBLISHER_FOLDER, 'my/wide-v1', 1)).to.equal(0);
     expect(output.join(' ')).to.contain('it is revoked');
   });
 

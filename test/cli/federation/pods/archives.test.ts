@@ -26,7 +26,7 @@ describeLong('watershed pod archive commands', function () {
     const pilot = pilotOf(names.map((name) => pilotNode(name, 'eu/fr', ['gateway', 'pod-host', 'index'])));
     federation = await startFederation(pilot, { folder: join(folder, 'federation') });
     await metricsWhen(federation.nodes, 'members', ({ alive }) => alive === 2, 30_000);
-    at = ['--at', federation.nodes.map(({ url }) => url).join(',')];
+    at = ['--federation', federation.nodes.map(({ url }) => url).join(',')];
     mkdirSync(join(folder, 'mine', 'profile'), { recursive: true });
     writeFileSync(
       join(folder, 'mine', 'profile', 'card$.ttl'),
@@ -56,7 +56,7 @@ describeLong('watershed pod archive commands', function () {
     );
     run('create', 'diary', '--home', 'eu/fr', ...at);
     run('write', 'diary', 'diary.tree', ...at);
-    expect(run('export', 'diary', '--form', 'json-ld', ...at).out).to.match(
+    expect(run('export', 'diary', '--format', 'json-ld', ...at).out).to.match(
       /^diary: 2 resources in JSON-LD\ndiary\.pod\.zip: [\d,]+ bytes, signed by you\n$/,
     );
     expect(run('show', 'diary.pod.zip').out).to.match(
@@ -102,14 +102,14 @@ describeLong('watershed pod archive commands', function () {
       status: 0,
       err: 'key.pem is a private key; anyone who reads the pod will get it\n',
     });
-    expect(run('carry', 'tree', 'http://localhost/pod', '--web-id', 'https://a/').status).to.equal(64);
+    expect(run('upload', 'tree', 'http://localhost/pod', '--web-id', 'https://a/').status).to.equal(64);
     const server = createServer((_, response) => response.writeHead(403).end()).listen(0, '127.0.0.1');
     const url = `http://127.0.0.1:${await new Promise((resolve) => server.once('listening', () => resolve((server.address() as AddressInfo).port)))}/ann/`;
     server.close();
     const away = run('fetch', url, 'back.zip');
     expect(run('fetch', `${url}#/`, 'back.zip').status).to.equal(64);
-    expect(run('carry', 'tree', url, '--web-id', 'ann.example').status).to.equal(64);
-    expect(run('carry', 'tree', url, '--web-id', url, '--reader', 'bob=bob.example').status).to.equal(64);
+    expect(run('upload', 'tree', url, '--web-id', 'ann.example').status).to.equal(64);
+    expect(run('upload', 'tree', url, '--web-id', url, '--reader', 'bob=bob.example').status).to.equal(64);
     expect(away.status).to.equal(75);
     expect(away.err).to.match(/^http:\/\/127\.0\.0\.1:\d+\/ann\/: /);
   });

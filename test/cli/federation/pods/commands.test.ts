@@ -37,7 +37,7 @@ describeLong('watershed pod commands', function () {
     ];
     federation = await startFederation(pilotOf(nodes), { folder: join(folder, 'federation') });
     await metricsWhen(federation.nodes, 'members', ({ alive }) => alive === 3, 30_000);
-    at = ['--at', join(folder, 'federation')];
+    at = ['--federation', join(folder, 'federation')];
   });
 
   after(async () => {
@@ -182,7 +182,7 @@ describeLong('watershed pod commands', function () {
         }
       ).pods;
     const nobody = run(
-      ['create', 'late', '--home', 'eu/fr', '--at', `127.0.0.1:${await freePort()}`],
+      ['create', 'late', '--home', 'eu/fr', '--federation', `127.0.0.1:${await freePort()}`],
       '',
       'later',
     );
@@ -258,15 +258,15 @@ describeLong('watershed pod commands', function () {
     expect(existsSync(join(folder, 'mistyped'))).to.equal(false);
     expect(readFileSync(join(folder, 'file'), 'utf8')).to.equal('of mine');
     expect(run(['create', 'x', '--home', 'eu/fr', '--days', '99999999', ...at]).err).to.match(/1 to 365000/);
-    expect(run(['show', 'x', ...at]).err).to.match(/unknown option '--at'/);
+    expect(run(['show', 'x', ...at]).err).to.match(/unknown option '--federation'/);
   });
 
-  it('--at reports a server that is unreachable or not a node, and accepts an address without a scheme', async () => {
+  it('--federation reports a server that is unreachable or not a node, and accepts an address without a scheme', async () => {
     const page = createServer((_, response) => response.end('<html>'));
     await once(page.listen(0, '127.0.0.1'), 'listening');
     const place = `127.0.0.1:${(page.address() as AddressInfo).port}`;
     // Spawn asynchronously, so that this process's server can respond to the command.
-    const args = [CLI, 'pod', 'read', 'plain', '--owner', join(folder, 'owner'), '--at', place];
+    const args = [CLI, 'pod', 'read', 'plain', '--owner', join(folder, 'owner'), '--federation', place];
     const child = spawn(process.execPath, args, { stdio: ['ignore', 'ignore', 'pipe'] });
     const output = text(child.stderr);
     const [status] = (await once(child, 'exit')) as [number];
@@ -274,10 +274,10 @@ describeLong('watershed pod commands', function () {
     expect([status, await output]).to.satisfy(
       ([code, line]: [number, string]) => code === 64 && /is not a Watershed node/.test(line),
     );
-    const nobody = run(['read', 'plain', '--at', `127.0.0.1:${await freePort()}`]);
+    const nobody = run(['read', 'plain', '--federation', `127.0.0.1:${await freePort()}`]);
     expect(nobody.status).to.equal(75);
     expect(nobody.err).not.to.include('The outcome is unknown');
     const url = federation.nodes[0]!.url.replace('http://', '');
-    expect(run(['read', 'plain', '--at', url]).out).to.equal('x');
+    expect(run(['read', 'plain', '--federation', url]).out).to.equal('x');
   });
 });

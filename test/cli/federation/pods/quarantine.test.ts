@@ -58,7 +58,7 @@ describeLong('a live federation that was switched off for 45 days', function () 
       WATERSHED_OWNER: 'owner',
       WATERSHED_AT: 'live',
     };
-    const words = ['live', join(ROOT, 'scenarios/pods-at-home.yaml'), '--dir', 'live', '--port', '0'];
+    const words = ['live', join(ROOT, 'scenarios/pods-at-home.yaml'), '--federation', 'live', '--port', '0'];
     live = spawn(process.execPath, [CLI, ...words], {
       cwd: folder,
       env,

@@ -35,8 +35,8 @@ describeLong('watershed pod after user mistakes', function () {
     federation = await startFederation(pilotOf(nodes), { folder: join(folder, 'federation') });
     const [paris, berlin, lyon] = federation.nodes;
     await metricsWhen([paris!, berlin!], 'members', ({ alive }) => alive === 2, 30_000);
-    here = `--at ${paris!.url},${berlin!.url}`;
-    there = `--at ${lyon!.url}`;
+    here = `--federation ${paris!.url},${berlin!.url}`;
+    there = `--federation ${lyon!.url}`;
   });
   after(async () => {
     await federation?.stop();
@@ -120,8 +120,8 @@ describeLong('watershed pod after user mistakes', function () {
 
   it('commands find the cluster that stores a pod', () => {
     run(`create second --home eu/fr ${there}`);
-    expect(run('write second --at federation', 'x')).to.contain('written at other/lyon');
-    expect(run('delete second --at federation')).to.contain('certified by other/lyon');
+    expect(run('write second --federation federation', 'x')).to.contain('written at other/lyon');
+    expect(run('delete second --federation federation')).to.contain('certified by other/lyon');
   });
 
   it('a repeated deletion spares the pod in the cluster that it has moved to', () => {
@@ -129,10 +129,10 @@ describeLong('watershed pod after user mistakes', function () {
     run(`export wandering ${here}`);
     run(`import wandering wandering.pod.zip ${there}`);
     for (const verb of ['delete', 'delete', 'certificate'])
-      expect(run(`${verb} wandering --at federation`)).to.match(
+      expect(run(`${verb} wandering --federation federation`)).to.match(
         /certified by europe[^]*also stored in other/,
       );
-    expect(run('read wandering --at federation')).to.equal('0 wandering');
+    expect(run('read wandering --federation federation')).to.equal('0 wandering');
   });
 
   it('a cluster that does not store a pod refuses to delete, certify or change it', () => {
@@ -171,8 +171,12 @@ describeLong('watershed pod after user mistakes', function () {
   });
 
   it('reports an unreachable gateway when listing agents, and rejects invalid addresses and ids', async () => {
-    expect(run(`agents --at 127.0.0.1:${await freePort()}`)).to.match(/^75 no answer from/);
-    for (const line of [`agents .. ${here}`, 'list --at http://', 'fetch http://127.0.0.1:port/ o.zip'])
+    expect(run(`agents --federation 127.0.0.1:${await freePort()}`)).to.match(/^75 no answer from/);
+    for (const line of [
+      `agents .. ${here}`,
+      'list --federation http://',
+      'fetch http://127.0.0.1:port/ o.zip',
+    ])
       expect(run(line), line).to.match(/^64 [^\n]+\n$/);
   });
 });

@@ -38,7 +38,7 @@ describe('a tariff', () => {
     const held = ['2025-12-31', '2026-01-01', '2026-05-31', '2026-06-01'].map((date) =>
       findTariff(tariffs, at(date)),
     );
-    expect(held).to.deep.equal([null, first, first, next]);
+    expect(held).to.deep.equal([null, ...[first, first, next].map((tariff) => documentOf({ tariff }))]);
   });
 
   it('R2-8: needs 30 days of notice if it replaces another', () => {
@@ -103,7 +103,7 @@ describe('a tariff', () => {
       const fromWallUs = new Map([early, late].map((one) => [nameOf(cast, 'tariff', one), decidedFrom]));
       const documents = [first, late, early].map((tariff) => documentOf({ tariff }));
       const { tariffs } = collectRecords(cast, documents, [], { sinceWallUs: at('2026-01-02'), fromWallUs });
-      expect(findTariff(tariffs, decidedFrom + MONTH_US), `${fixedMicros}`).to.equal(late);
+      expect(findTariff(tariffs, decidedFrom + MONTH_US), `${fixedMicros}`).to.deep.include(late);
     }
   });
 
@@ -115,7 +115,7 @@ describe('a tariff', () => {
       sinceWallUs: at('2026-05-20'),
       fromWallUs: new Map(),
     });
-    expect(tariffs.map(({ tariff }) => tariff)).to.deep.equal([first, announced]);
+    expect(tariffs.map(({ tariff }) => tariff)).to.deep.equal(documents.slice(0, 2));
   });
 
   it('is rejected if its lifeline, price blocks or income shares are invalid', () => {

@@ -32,7 +32,7 @@ describe('API keys in a live cluster', function () {
   let two = '';
 
   const key = (line: string, owner = 'ann') =>
-    runCommandLine(`key ${line} --owner ~/${owner} --at ${one}`, folder);
+    runCommandLine(`key ${line} --owner ~/${owner} --federation ${one}`, folder);
   const askWith = (token: string, url = one, body = {}, headers = {}) =>
     ask(url, { ...QUESTION, ...body }, { authorization: `Bearer ${token}`, ...headers });
   const isRefused = async (token: string, url: string, status: number) => {
@@ -69,10 +69,10 @@ describe('API keys in a live cluster', function () {
     [one, two] = federation.gatewayUrls as [string, string];
     for (const url of [one, two]) await waitUntilServed(url, CHAT);
     for (const line of ['tariff --fixed 1EUR --lifeline 20 --block 1EUR', `subscribe ${ann.id} --prepaid 0`])
-      expect((await runCommandLine(`ledger ${line} --dir ~`, folder)).code).to.equal(0);
+      expect((await runCommandLine(`ledger ${line} --federation ~`, folder)).code).to.equal(0);
     for (const url of [one, two])
       await until(
-        async () => (await runCommandLine(`account --owner ~/ann --at ${url}`, folder)).code === 0,
+        async () => (await runCommandLine(`account --owner ~/ann --federation ${url}`, folder)).code === 0,
         30_000,
       );
   });

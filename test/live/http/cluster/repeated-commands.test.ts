@@ -17,7 +17,7 @@ describe('governance commands', function () {
 
   /** Runs a command, checks its exit code, and returns its output on one line. */
   async function type(line: string, code = 0): Promise<string> {
-    const ran = await runCommandLine(`${line} --dir ~`, folder);
+    const ran = await runCommandLine(`${line} --federation ~`, folder);
     expect(ran.code, `${line}: ${ran.output}`).to.equal(code);
     return ran.output.replaceAll(/\s+/g, ' ');
   }

@@ -30,7 +30,7 @@ describe('a gateway with long and large requests', function () {
   let federation: Federation;
   let server: ScriptedServer;
   let url: string;
-  const command = (line: string) => runCommandLine(`${line} --owner ~/ann --at ${url}`, folder);
+  const command = (line: string) => runCommandLine(`${line} --owner ~/ann --federation ${url}`, folder);
 
   async function clientWithKey(options: string): Promise<OpenAI> {
     const apiKey = /^wsk_\w+/.exec((await command(`key create ${options}`)).output)![0];
@@ -63,7 +63,7 @@ describe('a gateway with long and large requests', function () {
     await askUntil(url, { model: 'chat', text: 'ready?' }, ({ status }) => status === 200, 30_000);
     const { id } = openIdentity(join(folder, 'ann'));
     for (const line of ['tariff --fixed 1EUR --block 1EUR', `subscribe ${id} --prepaid 0`])
-      expect((await runCommandLine(`ledger ${line} --dir ~`, folder)).code).to.equal(0);
+      expect((await runCommandLine(`ledger ${line} --federation ~`, folder)).code).to.equal(0);
     await until(async () => (await command('account')).code === 0, 30_000);
   });
   beforeEach(() => void (server.script = answer('ok')));

@@ -124,7 +124,7 @@ describe('pod access control over HTTP', function () {
 
   function log(): string[] {
     const args = [CLI, 'pod', 'log', 'pod-1', '--owner', join(folder, 'people', 'ann')];
-    const at = ['--at', federation.gatewayUrls.join(',')];
+    const at = ['--federation', federation.gatewayUrls.join(',')];
     const { stdout, stderr } = spawnSync(process.execPath, [...args, ...at], { encoding: 'utf8' });
     return `${stdout}${stderr}`.trimEnd().split('\n');
   }

@@ -5,7 +5,7 @@ import { seriesAt, seriesMean } from '../../../../sim/base/series.ts';
 import { packRows, TraceReader, unpackRows } from '../../../../sim/base/trace-rows.ts';
 import { loadScenarioText } from '../../../../sim/run/load.ts';
 import { simulate } from '../../../../sim/run/simulate.ts';
-import { readCsv } from '../../../../sim/scenario/data/csv.ts';
+import { readCsv } from '../../../../formats/csv/csv.ts';
 import { readWhole } from '../../../../sim/scenario/data/data-content.ts';
 import { inlineData } from '../../../../sim/scenario/inline-data.ts';
 import { BASE, exampleFile, load, MODEL } from './fixture.ts';

@@ -1,10 +1,10 @@
-import { formatCount } from '../../../words/clock.ts';
 import { colourOf, outcomeOfSeries, PLACE_LABELS, PLACES, reasonOf } from '../../../words/outcomes.ts';
 import { drawLatencies } from './latency-table.ts';
 import { labelOfOutcome, labelOfPodOutcome } from '../../outcomes-chart.ts';
 import type { ViewContext } from '../../page-view.ts';
 import type { Store } from '../../store.ts';
 import { element, swatchOf } from '../../elements.ts';
+import { formatNumber } from '../../../../formats/quantity-text.ts';
 
 interface Row {
   readonly key: string;
@@ -137,7 +137,7 @@ function drawRow({ key, label, hint, className, colour, counts: [soFar, all] }: 
 }
 
 function cellOf(test: string, count: number): HTMLTableCellElement {
-  const cell = element('td', count === 0 ? 'zero' : '', formatCount(count));
+  const cell = element('td', count === 0 ? 'zero' : '', formatNumber(count));
   cell.dataset['test'] = test;
   cell.dataset['value'] = String(count);
   return cell;

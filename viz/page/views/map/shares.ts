@@ -1,7 +1,7 @@
 import { arc, select, type Selection } from 'd3';
 import type { Frame, FrameHeader } from '../../../../sim/record/frame.ts';
-import { formatCount } from '../../../words/clock.ts';
 import type { ClusterPlace } from './map-layout.ts';
+import { formatNumber } from '../../../../formats/quantity-text.ts';
 
 /** In clockwise order on the ring, from the top. `affected` nodes are up, but have a condition such as a partition. */
 const STATES = ['up', 'affected', 'starting', 'paused', 'down'] as const;
@@ -25,7 +25,7 @@ export function drawShares(clusters: Clusters, scale: number): void {
     .append('text')
     .attr('class', 'size')
     .attr('dy', ({ radius }) => (radius < ROOMY_RADIUS ? '0.35em' : '-0.15em'))
-    .text(({ marks, radius }) => `${formatCount(marks.length)}${radius < ROOMY_RADIUS ? '' : ' nodes'}`);
+    .text(({ marks, radius }) => `${formatNumber(marks.length)}${radius < ROOMY_RADIUS ? '' : ' nodes'}`);
   clusters
     .filter(({ radius }) => radius >= ROOMY_RADIUS)
     .append('text')

@@ -1,9 +1,9 @@
 import type { LifelineDay } from '../../../data/money.ts';
-import { formatCount } from '../../../words/clock.ts';
 import { roundPercent } from '../../../words/shares.ts';
 import type { ChartData } from '../../download/downloads.ts';
 import { offscreenSvg, type Figure } from '../../download/standalone-svg.ts';
 import { element, textOf } from '../../elements.ts';
+import { formatNumber } from '../../../../formats/quantity-text.ts';
 
 /** The percentage of lifeline requests that should start within 5 s. */
 const TARGET = 99;
@@ -42,7 +42,7 @@ function drawMeter(name: string, what: string, count: number, of: number, target
     mark.title = `Target: ${target} %`;
     bar.append(mark);
   }
-  const counts = textOf('counts', `${formatCount(count)} of ${formatCount(of)}`);
+  const counts = textOf('counts', `${formatNumber(count)} of ${formatNumber(of)}`);
   meter.append(textOf('share', `${rounded} %`), textOf('what', what), counts, bar);
   return meter;
 }
@@ -71,7 +71,7 @@ export function gaugeFigure(day: LifelineDay | undefined, subtitle: string): Fig
     row
       .append('text')
       .attr('y', 13)
-      .text(`${share} % ${what} (${formatCount(count)} of ${formatCount(of)})`);
+      .text(`${share} % ${what} (${formatNumber(count)} of ${formatNumber(of)})`);
     row.append('path').attr('d', `M0,20h${width}v10H0z`).style('fill', 'var(--edge)');
     row
       .append('path')

@@ -1,6 +1,6 @@
 import type { QuintileReport } from '../../../../sim/checks/money.ts';
 import type { LifelineDay, Money, BillingMonth } from '../../../data/money.ts';
-import { formatClock, formatCount } from '../../../words/clock.ts';
+import { formatClock } from '../../../words/clock.ts';
 import { describeMonthLength, describePrices, formatMoney } from '../../../words/money.ts';
 import { labelOfCluster } from '../../../words/sentences.ts';
 import { throttleFetch } from '../../polling.ts';
@@ -16,6 +16,7 @@ import { drawFlows, FLOW_LEGEND, flowData } from './flow-chart.ts';
 import { flowsOf } from './flows.ts';
 import { drawGauge, gaugeData, gaugeFigure } from './lifeline-gauge.ts';
 import './money.css';
+import { formatNumber } from '../../../../formats/quantity-text.ts';
 
 const PAUSE_MS = 1_000;
 
@@ -294,7 +295,7 @@ function listQuintiles(quintiles: readonly QuintileReport[], currency: string): 
         formatMoney(incomeMicros),
         formatMoney(paidMicros / people),
         `${(sharePpm / 10_000).toFixed(1)} %`,
-        ...[answered, forgone].map(formatCount),
+        ...[answered, forgone].map(formatNumber),
       ]),
   );
 }

@@ -12,13 +12,14 @@ import type { LatencyBucket } from '../../../data/latencies.ts';
 import { drawDownloads, originOf, type ChartData } from '../../download/downloads.ts';
 import type { Figure } from '../../download/standalone-svg.ts';
 import { throttleFetch } from '../../polling.ts';
-import { formatClock, formatCount, formatSpan } from '../../../words/clock.ts';
+import { formatClock, formatSpan } from '../../../words/clock.ts';
 import { niceSpanAbove } from '../../outcomes-chart.ts';
 import type { ViewContext } from '../../page-view.ts';
 import type { Store } from '../../store.ts';
 import { drawAxis, TIME_AXIS } from '../../playback/timeline.ts';
 import { hideTip, showTip } from '../../tooltip.ts';
 import { ServerUnreachable } from '../../source/source.ts';
+import { formatNumber } from '../../../../formats/quantity-text.ts';
 
 /** The side margins match the timeline's, so that the two time axes line up. */
 const LEFT = 44;
@@ -218,7 +219,7 @@ function dataOf(parts: readonly Part[]): ChartData {
 function describePart({ fromUs, untilUs, count, p50Us, p95Us, slowest }: Part, startUs: number): string[] {
   return [
     `${formatClock(fromUs - startUs)} – ${formatClock(untilUs - startUs)}`,
-    `${formatCount(count)} answered`,
+    `${formatNumber(count)} answered`,
     `median ${formatSpan(p50Us!)}, p95 ${formatSpan(p95Us!)}`,
     `slowest: ${slowest!.id}, ${formatSpan(slowest!.spanUs)}; click for its trace`,
   ];

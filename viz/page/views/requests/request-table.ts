@@ -1,6 +1,6 @@
 import type { RequestRow } from '../../../data/view.ts';
 import { throttleFetch } from '../../polling.ts';
-import { formatClock, formatCount, formatSpan } from '../../../words/clock.ts';
+import { formatClock, formatSpan } from '../../../words/clock.ts';
 import { buttonOf, element, redraw, swatchOf, textOf } from '../../elements.ts';
 import { colourOf, seriesOf } from '../../../words/outcomes.ts';
 import type { ViewContext } from '../../page-view.ts';
@@ -11,6 +11,7 @@ import { labelOfOutcome } from '../../outcomes-chart.ts';
 import type { Store } from '../../store.ts';
 import { cellOf, type Layout } from '../../table.ts';
 import { ServerUnreachable, WAITING } from '../../source/source.ts';
+import { formatNumber } from '../../../../formats/quantity-text.ts';
 
 const MOST_ROWS = 200;
 /** Minimum delay between fetches during playback. */
@@ -44,7 +45,7 @@ const COLUMNS: readonly Column[] = [
     isNumber: true,
     isOfRuns: true,
     draw: ({ contextTokens, generatedTokens }) =>
-      `${formatCount(contextTokens ?? 0)} → ${formatCount(generatedTokens ?? 0)}`,
+      `${formatNumber(contextTokens ?? 0)} → ${formatNumber(generatedTokens ?? 0)}`,
   },
   {
     heading: 'Submitted',

@@ -1,9 +1,6 @@
-/** Tells whether a checkout's build matches its source. Nodes and threads start from such a build, which is three times faster. */
+/** Tells whether a checkout's build matches its source.  */
 import { createHash } from 'node:crypto';
 import { readdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';
-import { describeReplacement } from './installed-release.ts';
-
-const BUILD = new URL('../../dist/', import.meta.url);
 
 /** The SHA-256 of each compiled source file, by path relative to the build. */
 type Sources = Readonly<Record<string, string>>;
@@ -56,21 +53,4 @@ export function isFresh(build: URL): boolean {
 
 function hashSource(file: URL): string {
   return createHash('sha256').update(readFileSync(file)).digest('hex');
-}
-
-let known: boolean | null = null;
-
-function isBuildFresh(): boolean {
-  return (known ??= isFresh(BUILD));
-}
-
-/**
- * Returns the URL of an entry point in `live/`, e.g. `pilot/node-process`. The compiler does not rewrite such URLs.
- * Throws if the package has been replaced, because the new thread or process would run another release.
- */
-export function findProgram(name: string): URL {
-  const replacement = describeReplacement();
-  if (replacement !== null) throw new Error(replacement);
-  if (!import.meta.url.endsWith('.ts')) return new URL(`../${name}.js`, import.meta.url);
-  return isBuildFresh() ? new URL(`live/${name}.js`, BUILD) : new URL(`../${name}.ts`, import.meta.url);
 }

@@ -1,18 +1,18 @@
 import { mkdtempSync, rmSync } from 'node:fs';
 import { availableParallelism, tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { withChecks, type Checks } from '../../sim/checks/suspensions.ts';
-import { loadScenario, type LoadOptions } from '../../sim/run/load.ts';
-import { analyse, type AnalysisOptions } from '../../sim/study/analysis.ts';
-import { runOnThreads } from '../../sim/study/pool.ts';
-import { DEFAULT_MAX_SEEDS } from '../../sim/study/precision.ts';
-import { reportStudy, type StudyReport } from '../../sim/study/report.ts';
-import { checkGoal } from '../../sim/study/sizing.ts';
-import { Study, type Progress } from '../../sim/study/study.ts';
-import { writeStudyFolder } from '../../sim/study/study-folder.ts';
-import { checkFolder } from '../../sim/study/table-writer.ts';
-import { StudyError, type Seeds, type Variant } from '../../sim/study/variant.ts';
-import { withFastMode } from '../../sim/base/fast-mode.ts';
+import { withChecks, type Checks } from '../sim/checks/suspensions.ts';
+import { loadScenario, type LoadOptions } from '../sim/run/load.ts';
+import { analyse, type AnalysisOptions } from '../sim/study/analysis.ts';
+import { runOnThreads } from '../sim/study/pool.ts';
+import { DEFAULT_MAX_SEEDS } from '../sim/study/precision.ts';
+import { reportStudy, type StudyReport } from '../sim/study/report.ts';
+import { checkGoal } from '../sim/study/sizing.ts';
+import { Study, type Progress } from '../sim/study/study.ts';
+import { writeStudyFolder } from '../sim/study/study-folder.ts';
+import { checkFolder } from '../sim/study/table-writer.ts';
+import { StudyError, type Seeds, type Variant } from '../sim/study/variant.ts';
+import { withFastMode } from '../sim/base/fast-mode.ts';
 
 export interface VariantSource {
   /** The path of a scenario file. */
@@ -88,7 +88,7 @@ export async function runStudy(options: StudyOptions): Promise<StudyReport> {
   checkGoal(variants, goal);
   if (out !== undefined) checkFolder(out);
   // Programs that keep no files should not have to load the code that draws the report.
-  const reportFile = out === undefined ? null : await import('./report-file.ts');
+  const reportFile = out === undefined ? null : await import('../viz/study/report-file.ts');
   reportFile?.checkReport(out!);
   const folder = out ?? mkdtempSync(join(tmpdir(), 'watershed-study-'));
   try {

@@ -4,10 +4,10 @@
  * It uses no Node API. `csv-numbers.ts` converts cells to numbers.
  */
 import Papa from 'papaparse';
-import { decodeText, decodeWindows1252, SAVE_AS_UTF8 } from '../../../formats/text-encoding.ts';
+import { decodeText, SAVE_AS_UTF8, decodeLoosely } from '../text-encoding.ts';
 import { DataError, listed, quoted } from './data-error.ts';
 import { isJsonLines, splitJsonLines } from './json-lines.ts';
-import { quantileOfSorted } from '../../../core/kernel/quantile.ts';
+import { quantileOfSorted } from '../../core/kernel/quantile.ts';
 
 export interface CsvRow {
   /** The line on which the row begins, counted from 1. */
@@ -52,12 +52,12 @@ const TOTAL = /^((grand |sub)?totals?|sum|summe|gesamt(ergebnis)?|totale|totaal)
 const UNIT = /^([[(][^\d]*[\])]|[mµμun]?s|sec|seconds|min|h|tokens|-)?$/iu;
 
 /** Decodes a data file. Throws DataError. */
-export function textOf(input: string | Uint8Array): string {
+export function textOf(input: string | Uint8Array, encoding?: string): string {
   if (typeof input === 'string') return input.replace(/^\uFEFF/, '');
   if (input[0] === 0x50 && input[1] === 0x4b && input[2] === 3)
     throw new DataError(0, 'this is a workbook or ZIP archive; save the sheet as "CSV UTF-8", or unpack it');
   if (input[0] === 0x1f && input[1] === 0x8b) throw new DataError(0, 'this file is compressed; unpack it');
-  const decoded = decodeText(input);
+  const decoded = decodeText(input, encoding);
   if ('text' in decoded) return decoded.text;
   throw new DataError(0, `${decoded.error}; ${SAVE_AS_UTF8}`);
 }
@@ -71,8 +71,14 @@ export function decodeCsv(
   name: string,
   onNote: (note: string) => void,
 ): string {
-  const text = typeof content === 'string' ? null : decodeWindows1252(content);
-  if (text === null) return textOf(content);
+  if (typeof content === 'string') return textOf(content);
+  // A file with any valid UTF-8 character is UTF-8, and its other bytes are damage.
+  const loose = decodeLoosely(content);
+  if (!loose.includes('\uFFFD') || /[\u0080-\uFFFC]/.test(loose) || 'text' in decodeText(content))
+    return textOf(content);
+  const text = textOf(content, 'windows-1252');
+  // Windows-1252 leaves these codes undefined.
+  if (/[\u0080-\u009f]/.test(text)) return textOf(content);
   const at = text.search(/\P{ASCII}/u);
   const from = Math.max(0, at - 20);
   const sample =
@@ -292,15 +298,6 @@ function split(
   firstLine = 1,
 ): { rows: CsvRow[]; badQuote: number } {
   const rows: CsvRow[] = [];
-  if (!text.includes('"')) {
-    // Published traces have millions of rows and no quotes. Papa Parse's callback would cost more than the splitting.
-    text.split('\n').every((written, i) => {
-      const cells = written.split(delimiter).map((cell) => cell.trim());
-      if (!written.startsWith('# ') && !isDecoration(cells)) rows.push({ line: firstLine + i, cells });
-      return rows.length < most;
-    });
-    return { rows, badQuote: 0 };
-  }
   let position = 0;
   let nextLine = firstLine;
   let badQuote = 0;

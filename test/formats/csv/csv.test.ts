@@ -1,6 +1,6 @@
 import { expect } from 'chai';
-import { decodeCsv, findColumn, readCsv, requireColumn, unitOf } from '../../../../sim/scenario/data/csv.ts';
-import { numberColumn } from '../../../../sim/scenario/data/csv-numbers.ts';
+import { decodeCsv, findColumn, readCsv, requireColumn, unitOf } from '../../../formats/csv/csv.ts';
+import { numberColumn } from '../../../formats/csv/csv-numbers.ts';
 
 const decoded = (content: string | Uint8Array) => decodeCsv(content, 'a.csv', (note) => expect.fail(note));
 const cellsOf = (text: string | Uint8Array) => readCsv(decoded(text)).rows.map(({ cells }) => cells);

@@ -3,13 +3,13 @@ import { cpSync, mkdirSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath, pathToFileURL } from 'node:url';
 import { expect } from 'chai';
-import { isFresh, recordSources } from '../../../live/base/fresh-build.ts';
-import { ROOT } from '../../support/repository.ts';
-import { makeFolder, removeFolder } from '../support/pilot.ts';
+import { isFresh, recordSources } from '../../cli/fresh-build.ts';
+import { ROOT } from '../support/repository.ts';
+import { makeFolder, removeFolder } from '../live/support/pilot.ts';
 
 const COMPILER = fileURLToPath(import.meta.resolve('typescript/lib/tsc.js'));
 
-describe('the build that live nodes run', function () {
+describe('a checkout’s build', function () {
   this.timeout(30_000);
   const folder = makeFolder();
   after(() => removeFolder(folder));
@@ -36,13 +36,7 @@ describe('the build that live nodes run', function () {
 
   it('is reported by the command line once it is outdated, but only in a checkout', () => {
     const home = join(folder, 'checkout');
-    for (const file of [
-      'package.json',
-      'tsconfig.build.json',
-      'cli/watershed.js',
-      'dist/live/base/fresh-build.js',
-      'dist/live/base/installed-release.js',
-    ])
+    for (const file of ['package.json', 'tsconfig.build.json', 'cli/watershed.js', 'dist/cli/fresh-build.js'])
       cpSync(join(ROOT, file), join(home, file));
     for (const name of ['dist/bundle', 'page']) mkdirSync(join(home, name));
     writeFileSync(join(home, 'dist/bundle/start.js'), "console.log('started');");

@@ -2,7 +2,7 @@
  * Converts CSV cells to numbers. `1.234` means 1234 in some countries and 1.234 in others, so the decimal mark is
  * inferred from the whole column, then from the whole file. If neither settles it, the cell is an error.
  */
-import { isAmbiguous, possibleNumbersOf } from '../../../formats/numbers.ts';
+import { isAmbiguous, possibleNumbersOf } from '../numbers.ts';
 import { findInFile, type CsvTable } from './csv.ts';
 import { DataError, quoted } from './data-error.ts';
 

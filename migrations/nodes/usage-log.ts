@@ -18,11 +18,11 @@ import { Totals } from '../../core/economy/usage/totals.ts';
 import type { Ids } from '../../core/kernel/peers.ts';
 import { HOUR_US } from '../../core/kernel/time.ts';
 import type { DiskWrite } from '../../core/schema/disk-records.ts';
-import { isFull } from '../base/durable-file.ts';
-import { touchLocks } from '../base/folder-lock.ts';
-import { RecordLog } from './record-log.ts';
-import { RECORDS_FILE, USAGE_FILE } from './stored-format.ts';
-import { discardDraft, openDraft, publishDraft, UsageDatabase } from './usage-database.ts';
+import { isFull } from '../../live/base/durable-file.ts';
+import { touchLocks } from '../../live/base/lock.ts';
+import { RecordLog } from '../../live/devices/record-log.ts';
+import { RECORDS_FILE, USAGE_FILE } from '../../live/devices/stored-format.ts';
+import { discardDraft, openDraft, publishDraft, UsageDatabase } from '../../live/devices/usage-database.ts';
 
 const BATCH_WRITES = 10_000;
 const REPORT_EVERY = 100_000;

@@ -1,5 +1,5 @@
 /** Converts a CSV column of timestamps or elapsed times to microseconds. */
-import { parseDuration } from '../../../formats/units.ts';
+import { parseDuration } from '../units.ts';
 import { isMissing, isNumber, numberColumn, type NumberOptions } from './csv-numbers.ts';
 import { findInFile, nameKey, unitOf, type CsvTable } from './csv.ts';
 import { DataError, quoted } from './data-error.ts';
