@@ -154,6 +154,8 @@ describe('the linter refuses', function () {
 
   const errors: [string, string, string][] = [
     [GLOBALS, LIVE, 'export const a = fetch;'],
+    ['releases/no-old-releases', LIVE, '// Release 0.4.0 omits this field.\nexport const a = 1;'],
+    ['releases/no-old-releases', CORE, '/** Earlier releases store JSON. */\nexport const a = 1;'],
     ['eqeqeq', 'core/kernel/time.ts', 'export const a = (b: number) => b == 1;'],
     [
       'max-lines',

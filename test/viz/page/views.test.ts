@@ -96,14 +96,6 @@ describe('dashboard views @browser', function () {
     expect(page.url()).to.include('view=requests');
   });
 
-  it('URLs from earlier releases, which name no view, still work', async () => {
-    const page = await openPage(`${served.url}#t=12&tab=events&outcome=OK&select=node:france%2Fcompute`);
-    await page.waitForSelector(`${at('reasons')} h2:has-text("france/compute")`);
-    await page.keyboard.press('Escape');
-    await page.waitForSelector(`${at('tab-events')}[aria-selected="true"]`);
-    expect(await page.getAttribute(at('clock'), 'data-us')).to.equal('12000000');
-  });
-
   it('a fault opened from the timeline shows the outcomes of requests during it', async () => {
     const page = await openPage(served.url);
     const frames = (await (await fetch(`${served.url}api/frames`)).json()) as Frame[];
