@@ -78,7 +78,7 @@ async function fill({ nodes, key: keyFolder }: PodCluster, { files, deleted }: L
     return [
       {
         key: metadataKey(pod),
-        record: recordOf({ podLaw: { pod, policy: null, deletion, book: NO_CONSENT_LOG } }),
+        record: recordOf({ podMetadata: { pod, policy: null, deletion, consentLog: NO_CONSENT_LOG } }),
       },
     ];
   }
@@ -108,7 +108,7 @@ async function fill({ nodes, key: keyFolder }: PodCluster, { files, deleted }: L
     return [
       {
         key: metadataKey(pod),
-        record: recordOf({ podLaw: { pod, policy, deletion: null, book: NO_CONSENT_LOG } }),
+        record: recordOf({ podMetadata: { pod, policy, deletion: null, consentLog: NO_CONSENT_LOG } }),
       },
       { key: podKey(pod), record: recordOf({ pod: { pod, copy, policy } }) },
     ];

@@ -249,7 +249,7 @@ function inAmounts(session: Session, reason: Reason): string {
 
 async function proposeTariff({ caller, log }: Session, document: LedgerEntry<'tariff'>): Promise<void> {
   const name = nameOfDocument(caller.ids, document);
-  const change = { what: numberOfChange('tariff'), name, value: 1, subject: null, teller: null };
+  const change = { what: numberOfChange('tariff'), name, value: 1, subject: null, validator: null };
   const title = `Tariff from ${new Date(document.fromWallUs / 1_000).toISOString().slice(0, 10)} or later`;
   const proposed = await new Operator(caller, log).propose(title, [change]);
   printLine('If the vote is extended or counted late, the notice period may delay the start.');

@@ -50,7 +50,7 @@ export async function chooseCharter(
     ({ terms: { charter, draftedWallUs } }) =>
       charter!.wallUs === draftedWallUs &&
       isDeepStrictEqual(charter!.tracks, tracks) &&
-      charter!.tellers.every(({ teller: validatorNode }, i) =>
+      charter!.validators.every(({ validator: validatorNode }, i) =>
         validator === undefined
           ? validators.some(({ node }) => node === validatorNode)
           : validators[i]?.node === validatorNode,
@@ -72,7 +72,7 @@ export async function chooseCharter(
   );
   const validatorList = operators.map((operator, i) => ({
     operator,
-    teller: validators[i]!.node,
+    validator: validators[i]!.node,
     boot: boots[i]!,
   }));
   const { wallUs } = log;
@@ -80,7 +80,7 @@ export async function chooseCharter(
     scope: CLUSTER,
     genesis: board.genesis,
     wallUs,
-    tellers: validatorList,
+    validators: validatorList,
     tracks,
     signatures: [],
     council: null,

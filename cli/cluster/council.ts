@@ -77,11 +77,11 @@ export async function draftCouncil(
   );
   const validators = seats.map(({ operator, validator }, i) => ({
     operator,
-    teller: validator,
+    validator,
     boot: boots[i]!,
   }));
   const { wallUs } = view.log;
-  const charter = { ...rules, wallUs, tellers: validators, signatures: [] };
+  const charter = { ...rules, wallUs, validators, signatures: [] };
   return (
     view.drafts.find(({ terms }) => isDeepStrictEqual({ ...terms.charter, wallUs }, charter)) ??
     view.draftItemOf({ terms: { draftedWallUs: wallUs, basis: '', charter, entry: null }, endorsements: [] })
@@ -127,10 +127,7 @@ function operatorsOf({ board }: BoardView, cluster: string): readonly Peer[] {
   return (report && authorityOf(report, board)?.operators) ?? [];
 }
 
-export function describeCouncil(
-  view: BoardView,
-  { tellers: validators, tracks, council }: Charter,
-): string[] {
+export function describeCouncil(view: BoardView, { validators, tracks, council }: Charter): string[] {
   const names = displayNamesOf(view.board);
   const keyOf = (peer: Peer): string => fingerprintOf(view.board.ids.idOf(peer));
   const peered = relationsOf(view.board).flatMap(({ name, isPeered }) => (isPeered ? [name] : []));
@@ -138,7 +135,7 @@ export function describeCouncil(
     decides.some((what) => !['seat', 'recall'].includes(CHANGES[what]!)),
   );
   return [
-    ...validators.flatMap(({ operator, teller: validator }, i) => {
+    ...validators.flatMap(({ operator, validator }, i) => {
       const cluster = council!.clusters[i]!;
       const line = `${cluster}: key ${keyOf(operator)}, validator ${names.get(validator) ?? keyOf(validator)}`;
       return operatorsOf(view, cluster).includes(operator)

@@ -101,7 +101,7 @@ export function printDraft(view: BoardView, draft: DraftItem): void {
 }
 
 function printCouncilDraft(view: BoardView, { code, signers }: DraftItem, charter: Charter): void {
-  const { scope, tellers: validators, council } = charter;
+  const { scope, validators, council } = charter;
   const signed = council!.clusters.filter((_, i) => signers.includes(validators[i]!.operator)).join(', ');
   const count = `${signers.length} of ${validators.length} signatures${signed === '' ? '' : ` (${signed})`}`;
   printLine(`${code}  Found the ${escapeControls(scope)}`);
@@ -124,7 +124,7 @@ export function describeEntry({ log, facts }: BoardView, { hash, terms, reverses
 }
 
 function describeCharter({ board: { cards, ids }, log }: BoardView, charter: Charter): string[] {
-  const { tracks, tellers: validators, wallUs } = charter;
+  const { tracks, validators, wallUs } = charter;
   const warnings = findRuleWarnings(beginChain(ids, log.genesis, charter).rules, wallUs);
   const waits = validators.length === 1 ? describeAdmissionWaits(tracks) : null;
   return [
@@ -134,7 +134,7 @@ function describeCharter({ board: { cards, ids }, log }: BoardView, charter: Cha
       ...findShareWarnings(track).map((warning) => `  warning: ${warning}`),
     ]),
     ...validators.map(
-      ({ operator, teller: validator }) =>
+      ({ operator, validator }) =>
         `validator of ${log.callOperator(operator)}: ${cards.get(validator)?.name ?? 'unknown'} (${fingerprintOf(ids.idOf(validator))})`,
     ),
     'tariffs that are drafted after the charter need a vote',

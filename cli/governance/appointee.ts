@@ -56,7 +56,7 @@ export async function checkStoppedAppointee(
   const running = (await at.cards(log.genesis.cluster)).map(({ id }) => log.ids.peerOf(id));
   // A council's other validators are in other clusters, where this command cannot check them.
   const others = chain.electorate.filter(
-    ({ operator, teller: validator }) =>
+    ({ operator, validator }) =>
       log.ids.idOf(operator) !== identity.id && (log.isCouncil || running.includes(validator)),
   );
   if (others.length < quorumOfChain(chain))

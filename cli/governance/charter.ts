@@ -89,14 +89,14 @@ function describeCharter({ log, charter, signers, isSigned }: CharterDraft, file
   printLine(`Voting rules for the operators of ${log.genesis.cluster}:`);
   for (const track of charter.tracks) {
     printLine(`  ${track.name}: ${describeTrack(track)}`);
-    printLine(`    ${describeVotesNeeded(track, charter.tellers.length)}`);
+    printLine(`    ${describeVotesNeeded(track, charter.validators.length)}`);
     for (const warning of findShareWarnings(track)) printLine(`    warning: ${warning}`);
   }
-  const waits = charter.tellers.length === 1 ? describeAdmissionWaits(charter.tracks) : null;
+  const waits = charter.validators.length === 1 ? describeAdmissionWaits(charter.tracks) : null;
   if (waits !== null) printLine(`  note: ${waits}`);
   const { rules } = beginChain(log.ids, log.genesis, charter);
   for (const { message } of findRuleWarnings(rules, charter.wallUs)) printLine(`  warning: ${message}`);
-  for (const { operator, teller: validator } of charter.tellers)
+  for (const { operator, validator } of charter.validators)
     printLine(
       `  ${log.callOperator(operator)}${signers.includes(operator) ? ' has signed' : ' has not signed'}; validator ${escapeControls(log.callNode(validator))}`,
     );

@@ -54,7 +54,7 @@ function conflicts(first: Change, second: Change): boolean {
 function undermines(admission: Change, { what, name, subject, value }: Change): boolean {
   if (CHANGES[admission.what] !== 'admit-operator') return false;
   if (CHANGES[what] === 'admit-operator') return name !== '' && isSameText(name, admission.name);
-  return value === 0 && subject === (CHANGES[what] === 'node' ? admission.teller : admission.subject);
+  return value === 0 && subject === (CHANGES[what] === 'node' ? admission.validator : admission.subject);
 }
 
 /** Returns a warning for a contradiction, and for each risk that the cluster would newly run if the proposal passed. */

@@ -8,8 +8,8 @@ import type { DecisionLog } from '../../live/client/decision-log.ts';
 export function describeContinuation(log: DecisionLog, { height, before, appointments }: Entry): string[] {
   const title = log.steps.at(-1)?.decision.entry.proposal?.title;
   const last = height === 1 ? 'its charter' : `decision ${height - 1}${title ? `, “${title}”` : ''}`;
-  const seats = appointments.map(({ operator, teller: validator }) => {
-    const previous = seatOf(log.archive!.chain, operator)!.teller;
+  const seats = appointments.map(({ operator, validator }) => {
+    const previous = seatOf(log.archive!.chain, operator)!.validator;
     const change = previous === validator ? 'stays the validator' : `replaces ${log.callNode(previous)}`;
     return `  ${log.callOperator(operator)}: ${log.callNode(validator)} ${change}`;
   });
@@ -23,7 +23,7 @@ export function describeContinuation(log: DecisionLog, { height, before, appoint
 
 /** Returns the command for each operator who has yet to sign. */
 export function describeUnsigned(log: DecisionLog, waiting: Decision): string[] {
-  return findUnsigned(waiting).flatMap(({ operator, teller: validator }) => [
+  return findUnsigned(waiting).flatMap(({ operator, validator }) => [
     `Waiting for ${log.callOperator(operator)} to run:`,
     `  watershed appoint ${quoteForShell(log.callNode(validator))} --recover`,
   ]);

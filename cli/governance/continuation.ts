@@ -121,12 +121,12 @@ async function findSeat(survey: Survey, operator: Peer, word: string): Promise<N
     throw new CallFailed(
       `${card.name} is not a running member of the cluster; start it, or name another node`,
     );
-  return { operator, teller: validator, boot: card.bootNumber };
+  return { operator, validator, boot: card.bootNumber };
 }
 
 function hasSeats(all: readonly NewSeat[], wanted: readonly NewSeat[]): boolean {
-  return wanted.every(({ operator, teller: validator }) =>
-    all.some((one) => one.operator === operator && one.teller === validator),
+  return wanted.every(({ operator, validator }) =>
+    all.some((one) => one.operator === operator && one.validator === validator),
   );
 }
 
@@ -146,10 +146,7 @@ function findWaiting(survey: Survey, named: readonly NewSeat[]): Decision | unde
   );
   if (waiting === undefined) return undefined;
   const { appointments } = waiting.entry;
-  if (
-    hasSeats(appointments, named) &&
-    appointments.every(({ teller: validator }) => findRunning(survey, validator))
-  )
+  if (hasSeats(appointments, named) && appointments.every(({ validator }) => findRunning(survey, validator)))
     return waiting;
   printError('The waiting document names other validators, so this drafts a new one.');
   return undefined;
@@ -162,10 +159,10 @@ async function draftContinuation(survey: Survey, named: readonly NewSeat[]): Pro
   const quorum = quorumOfChain(chain);
   const seats = [...named];
   const isUnnamed = ({ operator }: NewSeat): boolean => seats.every((one) => one.operator !== operator);
-  for (const { operator, teller: validator } of chain.electorate.filter(isUnnamed)) {
+  for (const { operator, validator } of chain.electorate.filter(isUnnamed)) {
     const node = findRunning(survey, validator);
     if (node !== undefined && seats.length < quorum)
-      seats.push({ operator, teller: validator, boot: (await readCard(node.url, at.reader)).bootNumber });
+      seats.push({ operator, validator, boot: (await readCard(node.url, at.reader)).bootNumber });
   }
   if (seats.length < quorum) throw new UsageError(describeMissingSigners(survey, seats));
   // Nodes keep only an operator's newest endorsement.
@@ -179,9 +176,7 @@ async function draftContinuation(survey: Survey, named: readonly NewSeat[]): Pro
 function describeMissingSigners({ log, running }: Survey, seats: readonly NewSeat[]): string {
   const { chain } = log.archive!;
   const quorum = quorumOfChain(chain);
-  const taken = new Set(
-    [...seats, ...chain.rules.seats].map(({ teller: validator }) => log.ids.idOf(validator)),
-  );
+  const taken = new Set([...seats, ...chain.rules.seats].map(({ validator }) => log.ids.idOf(validator)));
   const free = running.filter(({ id }) => !taken.has(id));
   const flags = chain.electorate
     .filter(({ operator }) => seats.every((one) => one.operator !== operator))
@@ -211,7 +206,7 @@ async function reportOutcome(context: TrustContext, entry: Entry): Promise<void>
   printLine(`Decision ${entry.height} continues the log with these validators.`);
   const survey = await surveyCluster(context);
   await warnIfStalled(survey, 'votes still cannot be counted');
-  for (const { operator, teller: validator } of survey.log.archive!.chain.rules.seats)
+  for (const { operator, validator } of survey.log.archive!.chain.rules.seats)
     if (findRunning(survey, validator) === undefined)
       print([
         `The validator of ${log.callOperator(operator)} is still missing. That operator can now choose another with \`watershed appoint NODE\`.`,

@@ -94,9 +94,8 @@ function withMembership(given: readonly Change[], seat: string | undefined, log:
 
 /** In a council, --admit and --remove name a cluster, so a change of its seat holder does not affect the proposal. */
 function asSeatChange(change: Change, log: DecisionLog): Change {
-  const { what, name, subject, teller: validator } = change;
-  if (CHANGES[what] === 'admit-operator')
-    return changeOf('cluster', { name, subject, teller: validator, value: 1 });
+  const { what, name, subject, validator } = change;
+  if (CHANGES[what] === 'admit-operator') return changeOf('cluster', { name, subject, validator, value: 1 });
   if (CHANGES[what] !== 'remove-operator') return change;
   const { seats } = rulesOf(log);
   const cluster = log.callOperator(subject!);

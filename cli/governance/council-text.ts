@@ -37,7 +37,7 @@ export function printCouncil(log: DecisionLog): void {
     printJoinCommand(charter, id);
   }
   printLine('\nSeats');
-  for (const { place, operator, teller: validator } of rules.seats)
+  for (const { place, operator, validator } of rules.seats)
     printLine(
       escapeControls(
         `  ${place}: key ${fingerprintOf(log.ids.idOf(operator))}, validator ${log.callNode(validator)}`,

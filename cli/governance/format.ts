@@ -194,7 +194,7 @@ function describeCount(log: DecisionLog, name: string): string {
   const quorum = quorumOfChain(chain);
   const silent = chain.electorate.filter(({ operator }) => !listed.has(operator));
   if (listed.size >= quorum) return 'the votes are being counted';
-  const names = silent.map(({ teller: validator }) => escapeControls(log.callNode(validator))).join(', ');
+  const names = silent.map(({ validator }) => escapeControls(log.callNode(validator))).join(', ');
   return `${listed.size} of the ${quorum} required validators have counted the votes; waiting for ${names}`;
 }
 
@@ -212,7 +212,7 @@ export function describeDecision(log: DecisionLog, { height, decision, before }:
 
 function formatAppointments(log: DecisionLog, entry: Entry): string {
   const parts = entry.appointments.map(
-    ({ operator, teller: validator }) =>
+    ({ operator, validator }) =>
       `${log.callNode(validator)} is the validator for ${log.callOperator(operator)}`,
   );
   return escapeControls(`${isContinuation(entry) ? 'continued by the operators: ' : ''}${parts.join('; ')}`);

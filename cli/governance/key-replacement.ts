@@ -54,11 +54,11 @@ function readReplacement(text: string, log: DecisionLog): Change[] {
     );
   return [
     changeOf('remove-operator', { subject: old }),
-    changeOf('admit-operator', { name: log.callOperator(old), subject, teller: subject, value: 0 }),
+    changeOf('admit-operator', { name: log.callOperator(old), subject, validator: subject, value: 0 }),
   ];
 }
 
-export function isReplacementKey({ what, subject, teller: validator }: Change): boolean {
+export function isReplacementKey({ what, subject, validator }: Change): boolean {
   return CHANGES[what] === 'admit-operator' && validator === subject;
 }
 

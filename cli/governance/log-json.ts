@@ -67,7 +67,7 @@ export function decisionToJson(log: DecisionLog, { entry }: Decision): object {
       electorate: count.electorate,
     },
     proposal: proposal && proposalToJson(log, proposal, ballots),
-    appointments: appointments.map(({ operator, teller: validator }) => ({
+    appointments: appointments.map(({ operator, validator }) => ({
       operator: log.callOperator(operator),
       validator: log.callNode(validator),
     })),
@@ -120,8 +120,8 @@ function currentRules({ archive, wallUs }: DecisionLog) {
 /** Without a charter, operators have no validators. */
 export function operatorsToJson(log: DecisionLog): object[] {
   const seats =
-    currentRules(log)?.seats ?? log.authority.operators.map((operator) => ({ operator, teller: null }));
-  return seats.map(({ operator, teller: validator }) => ({
+    currentRules(log)?.seats ?? log.authority.operators.map((operator) => ({ operator, validator: null }));
+  return seats.map(({ operator, validator }) => ({
     id: log.ids.idOf(operator),
     name: log.callOperator(operator),
     validator: validator === null ? null : log.callNode(validator),

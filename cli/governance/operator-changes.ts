@@ -20,7 +20,7 @@ function openAdmissions(log: DecisionLog): Change[] {
 /** Returns the validators of current and proposed operators. A second admission with the same validator is dropped. */
 export function assignedValidators(log: DecisionLog): Peer[] {
   const seats = log.archive?.chain.rules.seats ?? [];
-  return [...seats, ...openAdmissions(log)].map(({ teller: validator }) => validator!);
+  return [...seats, ...openAdmissions(log)].map(({ validator }) => validator!);
 }
 
 /** Throws UsageError if the name is ambiguous, because `--remove` and `delegate` identify operators by name or number. */
@@ -37,7 +37,7 @@ async function adviseNewApplication(
   name: string,
   admitted: readonly Change[],
 ): Promise<string> {
-  const taken = [...assignedValidators(log), ...admitted.map(({ teller: validator }) => validator!)];
+  const taken = [...assignedValidators(log), ...admitted.map(({ validator }) => validator!)];
   const free = (await at.cards(log.genesis.cluster)).find(({ id }) => !taken.includes(log.ids.peerOf(id)));
   const node = free === undefined ? 'NODE' : quoteForShell(free.name);
   const condition = free === undefined ? ', but no free one answers. Start or add one, and then run' : '';
@@ -54,15 +54,15 @@ export async function checkOperatorChanges(
   const admitted = admissionsIn(changes);
   for (const { name, subject } of admitted.filter((one) => !isReplacementKey(one)))
     checkNewName(log, name, subject!);
-  for (const [i, { name, subject, teller: validator }] of admitted.entries()) {
+  for (const [i, { name, subject, validator }] of admitted.entries()) {
     const rival = [...openAdmissions(log), ...admitted.slice(0, i)].find(
-      (one) => one.teller === validator && one.subject !== subject,
+      (one) => one.validator === validator && one.subject !== subject,
     );
     if (rival !== undefined)
       throw new UsageError(
         `${log.callNode(validator!)} is already proposed as the validator for ${rival.name}; ${await adviseNewApplication(at, log, name, admitted)}`,
       );
-    const holder = log.archive?.chain.rules.seats.find((seat) => seat.teller === validator)?.operator;
+    const holder = log.archive?.chain.rules.seats.find((seat) => seat.validator === validator)?.operator;
     if (holder !== undefined && holder !== subject)
       throw new CallFailed(
         `${log.callNode(validator!)} is ${log.callOperator(holder)}'s validator; ${await adviseNewApplication(at, log, name, admitted)}`,

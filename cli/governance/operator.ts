@@ -209,7 +209,7 @@ function readCandidate(file: string, wanted = 'cluster'): Candidate {
     throw new UsageError(
       `${file} is not an application to a ${wanted}; give apply and propose the same --scope`,
     );
-  return { name, operator, teller: validator, boot: boot as number };
+  return { name, operator, validator, boot: boot as number };
 }
 
 const CHOICES: Readonly<Record<string, number[]>> = { yes: [YES], no: [NO], abstain: [] };
@@ -372,7 +372,7 @@ export async function apply(
   const { name = log.genesis.cluster } = options;
   if (!log.isCouncil) checkNewName(log, name);
   // A council application replaces the cluster's seat, and keeps its validator if that is running.
-  const kept = log.archive?.chain.rules.seats.find(({ place }) => log.isCouncil && place === name)?.teller;
+  const kept = log.archive?.chain.rules.seats.find(({ place }) => log.isCouncil && place === name)?.validator;
   const taken = assignedValidators(log).map((validator) => log.ids.idOf(validator));
   const cards =
     options.validator === undefined
@@ -400,7 +400,7 @@ export async function apply(
   printLine(`The voters should compare your key's fingerprint: ${fingerprintOf(id)}`);
   if (needsAccount) printStepsToUndoApplicantAccount();
   if (!log.isCouncil) return 0;
-  const holder = { subject: log.ids.peerOf(id), teller: log.ids.peerOf(card.id) };
+  const holder = { subject: log.ids.peerOf(id), validator: log.ids.peerOf(card.id) };
   warnOfMissingPeerings(log, [changeOf('cluster', { name, value: 1, ...holder })]);
   return 0;
 }

@@ -53,7 +53,7 @@ function describeRemoval(log: DecisionLog, { what, name, subject }: Change): str
   if (CHANGES[what] !== 'node') return [];
   const node = `${name || log.callNode(subject)} (${fingerprint})`;
   if (isRemoved(log.authority, subject)) return [`${node} is already removed, and stays out`];
-  const seat = log.archive!.chain.rules.seats.find(({ teller: validator }) => validator === subject);
+  const seat = log.archive!.chain.rules.seats.find(({ validator }) => validator === subject);
   return [
     `${node} is cut off, with any data that only it stores`,
     ...(seat === undefined ? [] : [`${log.callOperator(seat.operator)} then needs another validator`]),

@@ -31,7 +31,7 @@ function sortValidators(
   log: DecisionLog,
   running: readonly RunningNode[],
 ): Record<'all' | 'removed' | 'stopped' | 'recovering', string[]> {
-  const validators = log.archive!.chain.electorate.map(({ teller: validator }) => ({
+  const validators = log.archive!.chain.electorate.map(({ validator }) => ({
     name: log.callNode(validator),
     isMember: !isRemoved(log.authority, validator),
     answer: running.find(({ id }) => id === log.ids.idOf(validator))?.answer,
@@ -85,7 +85,7 @@ export async function warnIfStalled(context: TrustContext, effect: string): Prom
     throw error;
   });
   if (members === null) return;
-  const ids = new Set(log.archive!.chain.electorate.map(({ teller: validator }) => log.ids.idOf(validator)));
+  const ids = new Set(log.archive!.chain.electorate.map(({ validator }) => log.ids.idOf(validator)));
   const validators = members.filter(({ id, isAlive }) => isAlive && ids.has(id));
   const running = await readLogs(context, validators);
   const cause = describeLostQuorum(log, running);

@@ -49,7 +49,7 @@ export async function showSettings(
   printUnconfirmed(log);
   decided.push(...describeCouncil(json, log));
   const sayThat = (one: DecidedSetting): string =>
-    describeChange({ ...one, subject: null, teller: null }, log);
+    describeChange({ ...one, subject: null, validator: null }, log);
   const others = (Object.keys(PARAMETERS) as ParameterName[]).filter(
     (name) => !decided.includes(name) && (options.all === true || inForce[name] !== configured[name]),
   );
@@ -117,7 +117,7 @@ function describeDecided(log: DecisionLog, configured: Parameters, inForce: Para
   const { chain } = log.archive!;
   const { effects, seats, threshold } = rulesAt(chain, chain.effects, log.wallUs);
   const names: string[] = [];
-  for (const { operator, teller: validator, votesFromWallUs } of seats)
+  for (const { operator, validator, votesFromWallUs } of seats)
     printLine(
       `  ${escapeControls(log.callOperator(operator))} is an operator; ${describeValidator(escapeControls(log.callNode(validator)), votesFromWallUs, log.wallUs)}`,
     );

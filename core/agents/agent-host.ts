@@ -312,7 +312,7 @@ function onCheckpointFailed({ node, now, out }: Step, agent: Agent, condition: n
     setDue(node, agent, now.monoUs + RETRY_US);
     return;
   }
-  const body = { retryAfterUs: RETRY_US, ...diskError(condition), struck: [] };
+  const body = { retryAfterUs: RETRY_US, ...diskError(condition), rejected: [] };
   for (const { asker, attempt } of agent.waiting)
     out.send(kinds.REFUSED, node.self, asker, agent.origin, agent.originBoot, agent.n, attempt, body);
   node.agents!.agents.delete(agent);
@@ -387,5 +387,5 @@ function refuse(step: Step, envelope: Envelope, { code, detail, reason }: PlanEr
       ? []
       : [{ peer: step.node.self, cluster: step.node.config.manifest.cluster, reason }];
   const retryAfterUs = isRetryable(code) ? RETRY_US : 0;
-  reply(step, envelope, kinds.REFUSED, { code, retryAfterUs, detail, struck: rejected });
+  reply(step, envelope, kinds.REFUSED, { code, retryAfterUs, detail, rejected });
 }

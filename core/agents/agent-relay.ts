@@ -25,7 +25,7 @@ function askHost(step: Step, envelope: Envelope<typeof AGENT_STOP | typeof STEP>
     return;
   }
   const detail = because('unknown-agent-host');
-  const body: Refused = { code: NO_ELIGIBLE_NODE, retryAfterUs: 0, detail, struck: [] };
+  const body: Refused = { code: NO_ELIGIBLE_NODE, retryAfterUs: 0, detail, rejected: [] };
   reply(step, envelope, REFUSED, body);
 }
 

@@ -7,14 +7,14 @@ export const presenceShape = record({
   nextBeatUs: integer,
   beats: integer,
   /** The body of the last heartbeat, reused while it is still accurate. */
-  said: derived<Beat | null>(),
+  lastBeat: derived<Beat | null>(),
   /** A bit mask of the node's own attestations that are valid in its cluster. */
   valid: upTo(255),
   /** The number of its own vouches and audits that the node has reported to the index nodes. */
   vouched: integer,
   /** The trust level that an index node last reported for this node, and its expiry on the monotonic clock. */
-  toldLevel: upTo(4),
-  toldUntilUs: integer,
+  reportedLevel: upTo(4),
+  reportedUntilUs: integer,
 });
 
 export type Presence = Of<typeof presenceShape>;
@@ -23,10 +23,10 @@ export function createPresence(): Presence {
   return {
     nextBeatUs: NEVER_US,
     beats: 0,
-    said: null,
+    lastBeat: null,
     valid: 0,
     vouched: 0,
-    toldLevel: 0,
-    toldUntilUs: 0,
+    reportedLevel: 0,
+    reportedUntilUs: 0,
   };
 }

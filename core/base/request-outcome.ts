@@ -30,11 +30,11 @@ export function bodyOf({ answer, refused, agent }: Outcome): BodyOf<OutcomeKind>
 export function refusal(
   code: ErrorCode,
   detail: Reason,
-  rejected: Refused['struck'],
+  rejected: Refused['rejected'],
   retryAfterUs = 0,
 ): Outcome {
   const waitUs = isRetryable(code) ? Math.max(retryAfterUs, RETRY_AFTER_US) : 0;
-  return { answer: null, refused: { code, detail, struck: rejected, retryAfterUs: waitUs }, agent: null };
+  return { answer: null, refused: { code, detail, rejected, retryAfterUs: waitUs }, agent: null };
 }
 
 /** The minimum retry delay that a retryable refusal recommends. */

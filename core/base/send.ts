@@ -27,7 +27,15 @@ export function send<K extends Kind>({ node, out }: Step, kind: K, to: Peer, bod
 
 /** Reports an event about a peer to the observer. `envelope` is the cause, or null if a timer caused the event. */
 export function note(step: Step, envelope: Envelope | null, what: number, about: Peer): void {
-  const body: kinds.Noted = { note: what, model: '', chosen: about, stage: 0, code: 0, struck: [], why: '' };
+  const body: kinds.Noted = {
+    note: what,
+    model: '',
+    chosen: about,
+    stage: 0,
+    code: 0,
+    rejected: [],
+    why: '',
+  };
   sendNote(
     step,
     envelope ?? { origin: step.node.self, originBoot: step.node.bootCount, n: 0, attempt: 0 },
@@ -58,7 +66,7 @@ export function noteRequest(
     chosen,
     stage,
     code,
-    struck: rejected as kinds.RejectedCandidate[],
+    rejected: rejected as kinds.RejectedCandidate[],
     why: '',
   };
   sendNote(step, request, body);
@@ -95,7 +103,7 @@ export function noteDecision(
     chosen: about,
     stage: 0,
     code,
-    struck: others.slice(0, kinds.MAX_REJECTED),
+    rejected: others.slice(0, kinds.MAX_REJECTED),
     why,
   });
 }

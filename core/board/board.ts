@@ -145,11 +145,11 @@ export class Board<Ids extends Pure = Pure> {
     );
     if (missed.length === 0) return;
     const seats = this.context.seats?.() ?? [];
-    if (seats.some(({ teller: validator }) => validator === sender))
+    if (seats.some(({ validator }) => validator === sender))
       witnessed.set(sender, new Set(missed.map(({ terms }) => batchHash(terms, ids))));
     for (const batch of missed) {
       const hash = batchHash(batch.terms, ids);
-      const witnesses = seats.flatMap(({ operator, teller: validator }) =>
+      const witnesses = seats.flatMap(({ operator, validator }) =>
         witnessed.get(validator)?.has(hash) ? operator : [],
       );
       const verified = verifyMissedBatch(batch, authority, witnesses, ids);

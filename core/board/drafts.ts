@@ -31,15 +31,15 @@ export function councilCharterOf({ charter, entry }: DraftTerms, cluster: string
 
 /** Returns a cluster's seat in a council's charter. */
 export function foundingSeatOf(
-  { tellers: validators, council }: Charter,
+  { validators, council }: Charter,
   cluster: string,
-): Charter['tellers'][number] | undefined {
+): Charter['validators'][number] | undefined {
   return validators[council!.clusters.indexOf(cluster)];
 }
 
 /** Returns the keys that may sign a draft. */
 export function signersOf({ charter }: DraftTerms, { operators }: Genesis): readonly Peer[] {
-  return charter?.council ? charter.tellers.map(({ operator }) => operator) : operators;
+  return charter?.council ? charter.validators.map(({ operator }) => operator) : operators;
 }
 
 export function isDraftFor(terms: DraftTerms, genesis: string, { cluster }: Genesis): boolean {

@@ -14,7 +14,7 @@ import { termAt } from '../trust/genesis.ts';
 import { isEndorsed } from './batches.ts';
 import type { Batch } from './shapes.ts';
 
-export type ValidatorSeat = Pick<Seat, 'operator' | 'teller'>;
+export type ValidatorSeat = Pick<Seat, 'operator' | 'validator'>;
 
 export function seatsKnownTo(node: Node, wallUs: number): readonly ValidatorSeat[] {
   const chain = clusterArchiveOf(node)?.chain;

@@ -222,7 +222,7 @@ function findExplicitError(
   { understood, decided }: LockDecisions,
 ): UseVerdict | null {
   if (understood?.by !== owner) return first(because('consent-not-understood'));
-  if (understood.said !== UNDERSTOOD) return first(UNCLEAR[understood.said]);
+  if (understood.decision !== UNDERSTOOD) return first(UNCLEAR[understood.decision]);
   if (decided?.by !== owner) return second(because('consent-not-authorised'));
   return findDecisionError(today, decided, EXPLICIT);
 }
@@ -240,7 +240,7 @@ function findDecisionError(
   decided: ConsentReply,
   authorisation: number,
 ): UseVerdict | null {
-  if (decided.said !== EXECUTE) return second(UNDECIDED[decided.said]);
+  if (decided.decision !== EXECUTE) return second(UNDECIDED[decided.decision]);
   if (decided.authorisation !== authorisation) return second(because('consent-other-mode'));
   if (wallUs >= Math.min(decided.untilWallUs, decided.wallUs + MAX_CONSENT_US))
     return second(because('consent-expired'));
@@ -271,12 +271,13 @@ function findPatternError(
   if (!isPatternSigned(pure, pattern)) return second(because('advance-consent-unsigned'));
   if (today.wallUs >= Math.min(terms.untilWallUs, terms.wallUs + MAX_CONSENT_US))
     return second(because('advance-consent-expired'));
-  if (understood?.by === use.owner && understood.said !== UNDERSTOOD) return first(UNCLEAR[understood.said]);
-  if (decided?.by === use.owner && decided.said !== EXECUTE) return second(UNDECIDED[decided.said]);
+  if (understood?.by === use.owner && understood.decision !== UNDERSTOOD)
+    return first(UNCLEAR[understood.decision]);
+  if (decided?.by === use.owner && decided.decision !== EXECUTE) return second(UNDECIDED[decided.decision]);
   if (authorisation === STANDING) return null;
   if (authorisation !== DELEGATED && authorisation !== EMERGENCY)
     return second(because('advance-consent-mode'));
-  if (authorisation === EMERGENCY && (understood?.by !== delegate || understood.said !== UNDERSTOOD))
+  if (authorisation === EMERGENCY && (understood?.by !== delegate || understood.decision !== UNDERSTOOD))
     return first(because('delegate-not-understood'));
   if (decided?.by !== delegate) return second(because('delegate-not-authorised'));
   if (authorisation === EMERGENCY) {

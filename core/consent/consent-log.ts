@@ -43,7 +43,7 @@ export function mergeLockDecisions(
   const difference =
     Number(left.by === owner) - Number(right.by === owner) ||
     left.version - right.version ||
-    left.said - right.said ||
+    left.decision - right.decision ||
     right.untilWallUs - left.untilWallUs;
   if (difference !== 0) return difference > 0 ? left : right;
   return left.signature <= right.signature ? left : right;

@@ -40,7 +40,7 @@ export function onExchangeAlarm(step: Step, index: IndexNode): void {
   const body: DirectoryPart = { sums, fromRank: 0, untilRank: 0, held: [], wanted: [] };
   for (const peer of sampleSlice(node.random, otherIndexNodes(node), exchangeFanout)) {
     sendPart(step, peer, body);
-    sendTestimonyChecksum(step, index.book, peer, 1);
+    sendTestimonyChecksum(step, index.trustLog, peer, 1);
   }
 }
 

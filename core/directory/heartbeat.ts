@@ -19,12 +19,12 @@ export function onHeartbeatAlarm(step: Step): void {
 
 function beat({ node, now, out }: Step): void {
   const { presence } = node;
-  let { said: sent } = presence;
+  let { lastBeat: sent } = presence;
   if (sent === null || !isBeatCurrent(node, sent, now)) {
     sent = { version: versionOf(node), load: loadOf(node, now) };
     // Only nodes without a measured service time send equal heartbeats, which are worth sharing.
     if (sent.load.serviceUs === 0) sent = node.pure.once(beatBody, sent);
-    presence.said = sent;
+    presence.lastBeat = sent;
   }
   if (check !== null) assertLoad(node, sent.load);
   const n = presence.beats++;

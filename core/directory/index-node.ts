@@ -57,7 +57,7 @@ export const indexNodeShape = record({
   /** True once this node has reported the cluster's single points of failure (node types with only one node). */
   isSurveyed: flag,
   /** The known vouches and audits; null until there are any (R8.1-3). */
-  book: optional(standingLogShape),
+  trustLog: optional(standingLogShape),
   keepsakes: persistenceShape,
 });
 export type IndexNode = Of<typeof indexNodeShape>;
@@ -72,7 +72,7 @@ export function createIndexNode(): IndexNode {
     nextPassUs: NEVER_US,
     warmAtUs: 0,
     isSurveyed: false,
-    book: null,
+    trustLog: null,
     keepsakes: createPersistence(),
   };
 }
@@ -81,7 +81,7 @@ export function startIndexNode(node: Node, index: IndexNode, now: Now): void {
   const { sweepUs, warmUs } = node.config.parameters;
   index.nextSweepUs = now.monoUs + sweepUs;
   index.warmAtUs = now.monoUs + warmUs;
-  if (index.book !== null) index.book.countedUs = now.monoUs;
+  if (index.trustLog !== null) index.trustLog.countedUs = now.monoUs;
   startExchange(node, index, now);
 }
 
@@ -133,7 +133,7 @@ export function onFind(step: Step, index: IndexNode, envelope: Envelope<typeof F
     findWarmUpRefusal(node, index, now, find);
   if (refusal !== null) {
     const retryAfterUs = refusal.code === NOT_READY ? Math.max(1, index.warmAtUs - now.monoUs) : 0;
-    reply(step, envelope, REFUSED, { ...refusal, retryAfterUs, struck: [] });
+    reply(step, envelope, REFUSED, { ...refusal, retryAfterUs, rejected: [] });
     return;
   }
   const isModelKnown = directory.offeringOf(find.model).size + directory.fittingOf(find.model).size > 0;

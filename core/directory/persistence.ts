@@ -36,9 +36,9 @@ export function restoreIndexNode(node: Node, index: IndexNode, now: Now, stored:
   if (stored.evidence !== null && index.evidence.size < maxEvidence)
     index.evidence.set(stored.evidence.first.manifest.id, stored.evidence as never);
   if (stored.conduct === null || now.wallUs - stored.conduct.atWallUs > conductKeptUs) return;
-  index.book ??= createStandingLog(now.monoUs);
+  index.trustLog ??= createStandingLog(now.monoUs);
   for (const { subject, observedUs, awayUs } of stored.conduct.subjects)
-    index.book.conduct.set(subject, { observedUs, awayUs });
+    index.trustLog.conduct.set(subject, { observedUs, awayUs });
 }
 
 /** Marks the evidence against a node as added or removed, so that the next write includes it. */
@@ -48,7 +48,7 @@ export function evidenceChanged(index: IndexNode, culprit: Peer): void {
 
 /** Saves pending changes, with at most one STORE in flight. A failed write is retried at the next sweep. */
 export function saveIndexState(step: Step, index: IndexNode): void {
-  const { keepsakes: storedEvidence, book: trustLog } = index;
+  const { keepsakes: storedEvidence, trustLog } = index;
   saveEvidence(step, index);
   const isDue =
     trustLog !== null && trustLog.conduct.size > 0 && step.now.monoUs >= storedEvidence.nextConductUs;

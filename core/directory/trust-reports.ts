@@ -92,11 +92,11 @@ export function onTestimony(step: Step, index: IndexNode, envelope: Envelope<typ
     return;
   }
   const { maxSpeakers, maxHops } = node.config.parameters;
-  index.book ??= createStandingLog(now.monoUs);
-  if (!mergeTestimony(node.pure, index.book, checked, maxSpeakers)) return;
+  index.trustLog ??= createStandingLog(now.monoUs);
+  if (!mergeTestimony(node.pure, index.trustLog, checked, maxSpeakers)) return;
   const hops = Math.min(hopsLeft, maxHops) - 1;
-  if (hops > 0) index.book.pending.set(checked.speaker, hops);
-  recomputeLevels(step, index, index.book);
+  if (hops > 0) index.trustLog.pending.set(checked.speaker, hops);
+  recomputeLevels(step, index, index.trustLog);
 }
 
 /** Returns the valid documents of a testimony. Vouches count only if attestations entitle the author to vouch. */
@@ -130,7 +130,7 @@ function filterValidTestimony(
 
 /** Updates the observed uptime of vouched-for nodes, forwards new testimony and recomputes trust levels. */
 export function onStandingSweep(step: Step, index: IndexNode): void {
-  const { book: trustLog } = index;
+  const { trustLog } = index;
   if (trustLog === null) return;
   const tookUs = step.now.monoUs - trustLog.countedUs;
   trustLog.countedUs = step.now.monoUs;
@@ -218,7 +218,7 @@ function recomputeLevels(step: Step, index: IndexNode, trustLog: StandingLog): v
 
 /** Returns a listed node's trust level: the lower of its claimed and earned levels (R4-4). */
 export function trustAt({ config }: Node, index: IndexNode, now: Now, slot: number): number {
-  const { directory, book: trustLog } = index;
+  const { directory, trustLog } = index;
   const { manifest, attestations } = directory.at(slot);
   const attested = attestedTrust(config, now, manifest, attestations, directory.validAt(slot));
   const earned = trustLog === null ? undefined : trustLog.earned.get(manifest.id);
@@ -232,8 +232,8 @@ export function trustAt({ config }: Node, index: IndexNode, now: Now, slot: numb
 export function onLevel(node: Node, now: Now, envelope: Envelope<typeof LEVEL>): void {
   const { level, holdsUs } = envelope.body;
   // The message format allows 0, which is not a trust level.
-  node.presence.toldLevel = Math.max(EXPERIMENTAL, level);
-  node.presence.toldUntilUs = now.monoUs + Math.min(holdsUs, node.config.parameters.levelUs);
+  node.presence.reportedLevel = Math.max(EXPERIMENTAL, level);
+  node.presence.reportedUntilUs = now.monoUs + Math.min(holdsUs, node.config.parameters.levelUs);
 }
 
 /** Sends a checksum of all testimony to another index node, as part of anti-entropy (R3-2). */
@@ -245,7 +245,7 @@ export function sendTestimonyChecksum(step: Step, trustLog: StandingLog | null, 
 
 export function onTestimonySum(
   step: Step,
-  { book: trustLog }: IndexNode,
+  { trustLog }: IndexNode,
   envelope: Envelope<typeof TESTIMONY_SUM>,
 ): void {
   const { sum, asks } = envelope.body;

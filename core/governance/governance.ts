@@ -260,7 +260,7 @@ function routeDocument(step: GovernanceStep, document: GovernanceDocument): Reas
   if (document.proposal !== null && isSelfRemoved(step)) return because('proposal-at-removed-node');
   // Admissions are not part of the log, so they are checked while the signatures are collected.
   const isStranger = (one: Peer): boolean => one !== step.node.self && isNonMember(step.node, one);
-  if (document.endorsement?.entry.appointments.some(({ teller: validator }) => isStranger(validator)))
+  if (document.endorsement?.entry.appointments.some(({ validator }) => isStranger(validator)))
     return because('validator-not-member');
   const proposal = document.decision?.entry.proposal ?? null;
   const isKnownToBeSo = isElectionProven(step.state!, known.archive.chain, proposal);
@@ -289,7 +289,7 @@ function addCharter(step: GovernanceStep, document: GovernanceDocument, charter:
 function restore(
   step: GovernanceStep,
   key: string,
-  { document, wallUs, closing: consensus, closingAfter, epoch, boot }: GovernanceRecord,
+  { document, wallUs, consensus, consensusAfter: consensusAfter, epoch, boot }: GovernanceRecord,
 ): void {
   if (document?.charter) Object.assign(createGovernance(step, document.charter), { epoch, sinceBoot: boot });
   const [place, sort] = key.split('/');
@@ -304,8 +304,8 @@ function restore(
   } else if (document !== null && !document.charter) {
     addDocument(archive, nameOfDocument(step.node.pure, document), document, wallUs);
   } else if (consensus !== null) {
-    state.closing = consensus;
-    state.closingAfter = closingAfter;
+    state.consensus = consensus;
+    state.consensusAfter = consensusAfter;
     state.epoch = epoch;
   }
 }
@@ -317,15 +317,15 @@ function resume(step: GovernanceStep): void {
   for (const state of knownTo(step)) {
     const { chain } = state.archive;
     state.inForce = findActiveEffects(chain, now.wallUs);
-    if (state.closing === null) continue;
+    if (state.consensus === null) continue;
     // A different epoch means that the disk was restored from a backup, so later votes may be forgotten.
     // After a gap in the log, the validator returns to heights whose votes it has overwritten.
-    const isOld = state.epoch !== node.epoch || state.closing.height > chain.height + 1;
+    const isOld = state.epoch !== node.epoch || state.consensus.height > chain.height + 1;
     // Store the reset state, so that the next boot also runs recovery.
     if (mark('consensus-reset', isOld)) state.storing = WRITE_FAILED;
-    state.closing = isOld
-      ? beginHeight(state.closing.height, null)
-      : resumeHeight(state.closing, chain.electorate.length);
+    state.consensus = isOld
+      ? beginHeight(state.consensus.height, null)
+      : resumeHeight(state.consensus, chain.electorate.length);
   }
   // Assigning the state recomputes the node's configuration.
   step.state = { ...step.state };

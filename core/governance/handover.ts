@@ -14,7 +14,7 @@ export function governanceHoldings(state: Scopes, { self }: Node): Holding[] {
       .map(([name]) => name),
   ]);
   const seats = archives.flatMap(({ chain }) =>
-    chain.rules.seats.filter(({ teller: validator }) => validator === self),
+    chain.rules.seats.filter(({ validator }) => validator === self),
   );
   return [
     { what: because('unmoved-decisions'), claims: names.map((name) => [`governance ${name}`]) },

@@ -37,7 +37,7 @@ export function logHealthOf(node: Node): LogHealth | null {
     fork: entries.length > 1 ? { height: archive.chain.height + 1, entries } : null,
     conflicts: [...state.conflicts.keys()].filter(isLive),
     waiting: waitingContinuationsOf(archive).map(({ entry, votes }) => ({
-      seats: entry.appointments.map(({ operator, teller: validator }) => ({
+      seats: entry.appointments.map(({ operator, validator }) => ({
         operator,
         validator,
         hasSigned: votes.some((vote) => vote.operator === operator),
@@ -47,8 +47,8 @@ export function logHealthOf(node: Node): LogHealth | null {
   };
 }
 
-function isRecovering(self: Peer, { archive: { chain }, closing }: Governance): boolean {
-  if (closing === null || chain.electorate.every(({ teller: validator }) => validator !== self)) return false;
+function isRecovering(self: Peer, { archive: { chain }, consensus: closing }: Governance): boolean {
+  if (closing === null || chain.electorate.every(({ validator }) => validator !== self)) return false;
   const height = chain.height + 1;
   return closing.height === height ? !closing.isWhole : (closing.wholeFrom ?? Infinity) > height;
 }

@@ -26,7 +26,7 @@ export function declareReadiness(step: GovernanceStep, council: Governance): voi
       name: `${name} ${cluster}`,
       value: Number(isReady),
       subject: null,
-      teller: null,
+      validator: null,
     };
     // This node's latest declaration that has not been counted yet.
     const last = ownProposals.findLast(({ changes }) => changes[0].name === change.name);

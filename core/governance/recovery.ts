@@ -17,14 +17,14 @@ export function requestRecovery(step: GovernanceStep, state: Governance, operato
 export function exchangePositions(step: GovernanceStep, state: Governance, operator: Peer): void {
   answer(step, state, operator);
   const { open, chain } = state.archive;
-  if (state.closing?.height !== chain.height + 1) return;
+  if (state.consensus?.height !== chain.height + 1) return;
   for (const position of openDocumentsOf(state.archive, 'position')) {
     const { isQuestion, operator: other, round, has, heard: received } = position;
     const isToThis = received.some((one) => one.operator === operator && one.boot === step.node.bootCount);
-    const isKnown = state.closing.answers.some((one) => one.operator === other && one.round === round);
+    const isKnown = state.consensus.answers.some((one) => one.operator === other && one.round === round);
     // An answer counts only once every document that it lists has arrived.
     if (!isQuestion && isToThis && !isKnown && has.every((name) => open.has(name)))
-      state.closing = addRecoveryAnswer(state.closing, other, round);
+      state.consensus = addRecoveryAnswer(state.consensus, other, round);
   }
 }
 
@@ -38,7 +38,7 @@ function answer(step: GovernanceStep, state: Governance, operator: Peer): void {
   const isReceived = ({ operator: by, version }: Position): boolean =>
     received.some((one) => one.operator === by && one.version === version);
   if (questions.every(isReceived)) return;
-  const { archive, closing: consensus } = state;
+  const { archive, consensus } = state;
   const position = newPosition(step, state, operator, false);
   const inSight = sortedOpenDocuments(archive).filter(
     ([, { offer, vote }]) => offer !== null || vote !== null,

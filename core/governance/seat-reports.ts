@@ -18,7 +18,7 @@ export function reportSeat(step: GovernanceStep, council: Governance): void {
   const { chain } = council.archive;
   const { rules } = chain;
   const seat = rules.seats.find(
-    ({ teller: validator, place }) => validator === self && place === given.genesis.cluster,
+    ({ validator, place }) => validator === self && place === given.genesis.cluster,
   );
   const change = seat === undefined ? null : findUnreported(step.state!, chain.id, seat);
   if (change === null) return;
@@ -39,11 +39,7 @@ export function reportSeat(step: GovernanceStep, council: Governance): void {
 }
 
 /** Returns the change that makes the seat match the cluster's decision. Its name has that decision's number. */
-function findUnreported(
-  state: Scopes,
-  council: string,
-  { place, operator, teller: validator }: Seat,
-): Change | null {
+function findUnreported(state: Scopes, council: string, { place, operator, validator }: Seat): Change | null {
   const { archive, inForce } = state.scopes.get(CLUSTER)!;
   const isJoin = ({ what, name }: Pick<Change, 'what' | 'name'>): boolean =>
     CHANGES[what] === 'join' && keyOfJoinTarget(name) === 'council';
@@ -52,9 +48,9 @@ function findUnreported(
   const effect = archive.chain.effects.findLast((one) => one.decision === decision && isJoin(one.change));
   const name = `${place}@${effect?.height ?? archive.chain.height + 1}`;
   if (findJoinedCouncil(state)?.charter !== council)
-    return { what: numberOfChange('recall'), name, value: null, subject: null, teller: null };
+    return { what: numberOfChange('recall'), name, value: null, subject: null, validator: null };
   const subject = effect?.change.subject ?? operator;
   return subject === operator
     ? null
-    : { what: numberOfChange('seat'), name, value: null, subject, teller: validator };
+    : { what: numberOfChange('seat'), name, value: null, subject, validator };
 }

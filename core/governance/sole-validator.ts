@@ -17,12 +17,15 @@ import { openDocumentsOf } from './log/archive.ts';
 import { isOfCluster } from './rules/scopes.ts';
 import type { Governance } from './state.ts';
 
-export function isRecoveringAlone({ self, bootCount }: Node, { archive, closing }: Governance): boolean {
+export function isRecoveringAlone(
+  { self, bootCount }: Node,
+  { archive, consensus: closing }: Governance,
+): boolean {
   const { electorate } = archive.chain;
   if (closing?.wholeFrom !== null || !isOfCluster(archive.charter)) return false;
-  if (electorate.length !== 1 || electorate[0].teller !== self) return false;
+  if (electorate.length !== 1 || electorate[0].validator !== self) return false;
   return !openDocumentsOf(archive, 'appointment').some(
-    ({ teller: validator, boot }) => validator === self && boot === bootCount,
+    ({ validator, boot }) => validator === self && boot === bootCount,
   );
 }
 
@@ -32,7 +35,7 @@ export function awaitedMembersOf(node: Node, state: Governance, wallUs: number):
   const { genesis, admitted = [] } = node.config;
   const listed = admitted.filter(({ untilWallUs }) => untilWallUs > wallUs).map(({ subject }) => subject);
   const members = NODE_TYPES.flatMap((type) => membersOf(node, type));
-  const contacts = node.membership?.isTold === true ? [] : knownContactsOf(node);
+  const contacts = node.membership?.isReported === true ? [] : knownContactsOf(node);
   const isGone = (peer: Peer): boolean =>
     memberStateOf(node, peer) === LEFT || hasDeparted(node, peer) || isRemoved(genesis, peer);
   const mayBeAhead = (peer: Peer): boolean =>

@@ -42,9 +42,9 @@ const governanceShape = record({
   archive: archiveShape,
   inForce: activeEffectsShape,
   /** On a validator, the consensus state for the next height. */
-  closing: optional(consensusShape),
+  consensus: optional(consensusShape),
   /** The hash of the entry that the consensus state follows, or null if it is unknown. */
-  closingAfter: optional(documentId),
+  consensusAfter: optional(documentId),
   /** The node epoch in which the consensus state was stored; see `governanceRecordShape`. */
   epoch: integer,
   /** Write id of the consensus state, or null once it is on disk. */
@@ -80,12 +80,12 @@ export const governanceRecordShape = record({
   document: optional(shared(documentShape)),
   /** When the node first saw the document. */
   wallUs: integer,
-  closing: optional(consensusShape),
+  consensus: optional(consensusShape),
   /** The node's epoch, or 0 except in a charter or consensus state. A mismatch reveals that a backup was restored. */
   epoch: integer,
   /** For a charter, the boot in which the node first stored it. */
   boot: trailingField(integer),
-  closingAfter: trailingField(documentId),
+  consensusAfter: trailingField(documentId),
 });
 export type GovernanceRecord = Readonly<Of<typeof governanceRecordShape>>;
 export type GovernanceStep = Step<Scopes>;
@@ -96,8 +96,8 @@ export function createGovernance(step: GovernanceStep, charter: Charter): Govern
   const state: Governance = {
     archive,
     inForce: findActiveEffects(archive.chain, now.wallUs),
-    closing: null,
-    closingAfter: null,
+    consensus: null,
+    consensusAfter: null,
     epoch: 0,
     storing: null,
     signing: new Map(),
@@ -134,7 +134,7 @@ export function archiveContextOf(step: GovernanceStep, { archive }: Governance):
 }
 
 export function governanceRecordOf(one: Partial<GovernanceRecord>): GovernanceRecord {
-  return { document: null, wallUs: 0, closing: null, epoch: 0, boot: null, closingAfter: null, ...one };
+  return { document: null, wallUs: 0, consensus: null, epoch: 0, boot: null, consensusAfter: null, ...one };
 }
 
 /** Gossip delay, so that related documents such as a round's votes share a message. */

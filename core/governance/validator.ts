@@ -57,13 +57,13 @@ const RETRY_US = 1_000_000;
 /** Signs polls for finished ballots and runs consensus on the next entry. Returns the next wake-up time. */
 export function runValidator(step: GovernanceStep, state: Governance): number {
   const { chain } = state.archive;
-  const seat = chain.electorate.find(({ teller: validator }) => validator === step.node.self);
+  const seat = chain.electorate.find(({ validator }) => validator === step.node.self);
   if (seat === undefined || rivalsOf(state.archive).length > 0) return NEVER_US;
   // Members refuse a removed node. A sole validator is a quorum by itself, so it would make decisions that only it applies.
   if (isSelfRemoved(step)) return step.now.monoUs + RETRY_US;
-  if (state.closing === null)
+  if (state.consensus === null)
     storeConsensus(step, state, beginHeight(chain.height + 1, hasNeverVoted(step, state, seat) ? 0 : null));
-  if (state.closing!.wholeFrom !== 0 && isContinuedBy(state.archive, step.node.self, step.node.bootCount))
+  if (state.consensus!.wholeFrom !== 0 && isContinuedBy(state.archive, step.node.self, step.node.bootCount))
     storeConsensus(step, state, beginHeight(chain.height + 1, 0));
   leaveDiscardedBranch(step, state);
   exchangePositions(step, state, seat.operator);
@@ -221,7 +221,7 @@ function runConsensus(step: GovernanceStep, state: Governance, self: Peer): numb
   const height = chain.height + 1;
   const offers = openDocumentsOf(state.archive, 'offer');
   const next = findNext(step, state);
-  const before = atHeight(state.closing!, height);
+  const before = atHeight(state.consensus!, height);
   const isIdle = next === null && offers.length === 0 && openDocumentsOf(state.archive, 'vote').length === 0;
   if (isIdle && before.isWhole) return NEVER_US;
 
@@ -236,7 +236,7 @@ function runConsensus(step: GovernanceStep, state: Governance, self: Peer): numb
     waitUs: WAIT_US,
     growthUs: GROWTH_US,
   };
-  const { closing: consensus, decided, ask: silent, wakeAtUs } = advanceHeight(before, input, now.monoUs);
+  const { consensus, decided, ask: silent, wakeAtUs } = advanceHeight(before, input, now.monoUs);
   if (decided !== null) {
     const { content } = offers.find(({ entry }) => entry === decided.entry)!;
     ingestDocument(step, state, documentOf({ decision: { entry: content, votes: [...decided.votes] } }));
@@ -270,9 +270,9 @@ function atHeight(consensus: ConsensusState, height: number): ConsensusState {
  */
 function leaveDiscardedBranch(step: GovernanceStep, state: Governance): void {
   const { chain, open } = state.archive;
-  const { height, locked, wholeFrom } = state.closing!;
+  const { height, locked, wholeFrom } = state.consensus!;
   // The stored state may lack the parent.
-  const parent = state.closingAfter ?? open.get(locked?.entry ?? '')?.decision?.entry.before ?? chain.head;
+  const parent = state.consensusAfter ?? open.get(locked?.entry ?? '')?.decision?.entry.before ?? chain.head;
   if (mark('lock-discarded', height === chain.height + 1 && parent !== chain.head))
     storeConsensus(step, state, beginHeight(height, wholeFrom));
 }
@@ -309,13 +309,13 @@ export const WRITE_FAILED = 0;
 
 /** Stores the consensus state. Nothing derived from it may be signed until the write completes. */
 function storeConsensus(step: GovernanceStep, state: Governance, consensus: ConsensusState): void {
-  const isSame = state.closing !== null && isEqual(state.closing, consensus);
-  state.closing = consensus;
-  state.closingAfter = state.archive.chain.head;
+  const isSame = state.consensus !== null && isEqual(state.consensus, consensus);
+  state.consensus = consensus;
+  state.consensusAfter = state.archive.chain.head;
   if (!isSame || state.storing === WRITE_FAILED)
     state.storing = step.keep(
       `${logKeyOf(state.archive)}/closing`,
-      governanceRecordOf({ closing: consensus, closingAfter: state.closingAfter, epoch: step.node.epoch }),
+      governanceRecordOf({ consensus, consensusAfter: state.consensusAfter, epoch: step.node.epoch }),
     );
 }
 
@@ -332,7 +332,7 @@ export function onConsensusStored(state: Governance, n: number, isKept: boolean,
 }
 
 function signVotes(step: GovernanceStep, state: Governance, next: Entry | null): void {
-  const { offers, votes } = state.closing!;
+  const { offers, votes } = state.consensus!;
   const known = openDocumentsOf(state.archive, 'offer').map(({ content }) => content);
   for (const terms of offers) {
     const content = [...known, ...(next === null ? [] : [next])].find(

@@ -427,7 +427,7 @@ function refuse(
   const retryAfterUs = isRetryable(code) ? Math.max(MIN_JOB_RETRY_US, soonestUs) : 0;
   const { cluster } = step.node.config.manifest;
   const rejected = reason === undefined ? [] : [{ peer: step.node.self, cluster, reason }];
-  reply(step, envelope, REFUSED, { code, retryAfterUs, detail, struck: rejected });
+  reply(step, envelope, REFUSED, { code, retryAfterUs, detail, rejected });
 }
 
 /** Returns the expected time until a running job ends. */

@@ -92,7 +92,7 @@ export function sendRefusal(
   detail: Reason,
   rejected: RejectedCandidate[] = [],
 ): void {
-  const body = { code, retryAfterUs, detail, struck: rejected };
+  const body = { code, retryAfterUs, detail, rejected };
   out.send(REFUSED, node.self, job.asker, job.origin, job.originBoot, job.n, job.attempt, body);
 }
 

@@ -283,5 +283,5 @@ export function endJoining(
 }
 
 function refusalOf(code: number, detail: Reason): Refused {
-  return { code, retryAfterUs: 0, detail, struck: [] };
+  return { code, retryAfterUs: 0, detail, rejected: [] };
 }

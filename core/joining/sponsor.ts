@@ -240,7 +240,7 @@ function close({ candidacies }: Affiliation, candidacy: Candidacy): void {
 
 function refusalOf(code: number, detail: Reason): Refused {
   const retryAfterUs = code === NOT_ADMITTED ? 0 : SECOND_US;
-  return { code, retryAfterUs, detail, struck: [] };
+  return { code, retryAfterUs, detail, rejected: [] };
 }
 
 function refuse(step: Step, envelope: Envelope, code: number, reason: number, detail: Reason): void {

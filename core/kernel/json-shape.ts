@@ -1,7 +1,7 @@
 /** Converts a value of a core shape to JSON, replacing peer numbers with names or ids. */
 import { measureText } from './bytes.ts';
 import type { Ids, Peer } from './peers.ts';
-import { type Ref, type Shape, caseOf, kindIndexOf } from './shape.ts';
+import { type Ref, type Shape, caseOf, kindIndexOf, jsonNamesOf } from './shape.ts';
 import { currentVersionOf, restoreValue, upgradeValue, type VersionedShape } from './versions.ts';
 
 export function toJson<T>(shape: Shape<T>, value: T, nameOf: (peer: Peer) => string): unknown {
@@ -35,9 +35,10 @@ function writeFields(shape: Shape, value: unknown, nameOf: (peer: Peer) => strin
     case 'record': {
       const fields = value as Record<string, unknown>;
       const json: Record<string, unknown> = {};
+      const jsonNames = jsonNamesOf(shape);
       shape.names.forEach((name, i) => {
         const field = shape.shapes[i]!;
-        json[name] = write(field, fields[name], nameOf);
+        json[jsonNames[i]] = write(field, fields[name], nameOf);
         if (field.tag === 'coded') Object.assign(json, field.coding.toJson(fields[name]).beside);
       });
       return json;
@@ -114,8 +115,8 @@ function readFields(shape: Shape, json: unknown, ids: Ids, place: string, beside
     case 'record': {
       const fields = fieldsOf(json, place);
       return Object.fromEntries(
-        shape.names.map((name, i) => [
-          name,
+        jsonNamesOf(shape).map((name, i) => [
+          shape.names[i],
           read(shape.shapes[i]!, fields[name], ids, `${place}.${name}`, fields),
         ]),
       );

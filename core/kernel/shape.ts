@@ -105,7 +105,20 @@ function createShape<T>(tag: Shape['tag'], parts: Parts): Shape<T> {
   const { least = 0, most = 0, maxBytes = 0, maxItems = 0, names = [], shapes = [] } = parts;
   const { item = null, isLate = false, isAdded = false, added = 0, widerMark = 0 } = parts;
   const { key = null, value = null, shape = null, make = null, coding = null } = parts;
-  const ofItems = { item, isLate, isAdded, added, widerMark, key, value, shape, make, coding, earlier: NONE };
+  const ofItems = {
+    item,
+    isLate,
+    isAdded,
+    added,
+    widerMark,
+    key,
+    value,
+    shape,
+    make,
+    coding,
+    earlier: NONE,
+    jsonName: '',
+  };
   const all = { tag, least, most, maxBytes, maxItems, names, shapes, ...ofItems };
   return all as unknown as Shape<T>;
 }
@@ -117,6 +130,15 @@ export const signed = createShape<number>('integer', { least: -(2 ** 51), most: 
 export const flag = createShape<boolean>('flag', {});
 export const peer = createShape<Peer>('peer', {});
 export const ref = createShape<Ref>('ref', {});
+
+/** Gives a record's field another name in JSON, where a published name differs from the one in the code. */
+export function inJsonAs<T>(jsonName: string, shape: Shape<T>): Shape<T> {
+  return { ...shape, jsonName } as unknown as Shape<T>;
+}
+
+export function jsonNamesOf({ names, shapes }: Extract<Shape, { tag: 'record' }>): string[] {
+  return names.map((name, i) => (shapes[i] as { jsonName?: string }).jsonName || name);
+}
 
 export function upTo(most: number): Shape<number> {
   return createShape('integer', { most });

@@ -36,7 +36,7 @@ export function expelBackdated(step: Step): void {
   const { membership, config } = step.node;
   if (membership === null) return;
   expelWhere(step, membership, (row) => {
-    const { certificate } = membership.table.saidAt(row);
+    const { certificate } = membership.table.memberAt(row);
     return (
       row > 0 && certificate !== null && dependsOnBackdating(config.genesis, certificate, step.now.wallUs)
     );
@@ -66,7 +66,7 @@ function expel(step: Step, membership: Membership, row: number): void {
   if (place >= 0) departed.splice(place, 1);
   forget(step.node, membership, peer);
   // After expelling a member, the node counts as having a full member table, so it treats unknown peers as non-members.
-  membership.isTold = true;
+  membership.isReported = true;
   note(step, null, NOTE_EXPIRED, peer);
   // The node is alone again, so it soon contacts the members that it used to know.
   if (table.liveCount < 2) membership.nextSyncUs = step.now.monoUs + step.node.config.parameters.joinUs;
@@ -108,7 +108,7 @@ function takeRenewal(
 ): void {
   const { table } = membership;
   const peer = table.peerAt(row);
-  const member = node.pure.once(memberShape, { ...table.saidAt(row), certificate });
+  const member = node.pure.once(memberShape, { ...table.memberAt(row), certificate });
   table.renew(row, node.pure.rank(peer), member);
   spread(node, membership, now, peer, accuserOf(node, membership, row) ?? peer, true);
 }

@@ -52,7 +52,7 @@ function raise(step: Step, membership: Membership, incarnation: number): void {
   const { healthMax } = node.config.parameters;
   if (incarnation < node.incarnation + INCARNATIONS) {
     const { table } = membership;
-    const ownRow = node.pure.once(memberShape, { ...table.saidAt(0), incarnation });
+    const ownRow = node.pure.once(memberShape, { ...table.memberAt(0), incarnation });
     table.revive(0, node.pure.rank(node.self), ownRow);
     membership.score = changeScore(membership.score, 1, healthMax);
     spreadRefutation(step, membership);

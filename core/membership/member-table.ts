@@ -46,7 +46,7 @@ export class MemberTable implements Own {
   /** The right shift that turns a peer's hash into a bucket index. */
   private shift = 32;
   /** Each member's latest ALIVE update, with its certificate. Updates are interned, so an equal reference means no change. */
-  private said: Member[] = [];
+  private members: Member[] = [];
   private readonly sum = new Digest();
   private readonly live = new Digest();
   /** A running hash of all observations, for the state digest. */
@@ -73,7 +73,7 @@ export class MemberTable implements Own {
 
   /** Returns the row whose latest update is the same object as `member`, or −1. A match means that the update is known. */
   findHeard(member: Member): number {
-    const { slots, said } = this;
+    const { slots, members: said } = this;
     const mask = slots.length - 1;
     for (let i = hashOf(member.peer) >>> this.shift; slots[i] !== 0; i = (i + 1) & mask)
       if (said[slots[i] - 1] === member) return slots[i] - 1;
@@ -85,7 +85,7 @@ export class MemberTable implements Own {
    * can overlap their cache misses, which dominate when there are thousands of tables.
    */
   skipHeard(members: readonly Member[], first: number): number {
-    const { slots, said, shift } = this;
+    const { slots, members: said, shift } = this;
     let i = first;
     while (i < members.length) {
       const member = members[i];
@@ -117,21 +117,21 @@ export class MemberTable implements Own {
   }
 
   addressAt(row: number): string {
-    return this.said[row].address;
+    return this.members[row].address;
   }
 
   /** Returns the member's latest ALIVE update. */
-  saidAt(row: number): Member {
-    return this.said[row];
+  memberAt(row: number): Member {
+    return this.members[row];
   }
 
   certificateAt(row: number): Certificate | null {
-    return this.said[row].certificate;
+    return this.members[row].certificate;
   }
 
   /** Returns the expiry time of the member's certificate, or NEVER_US if none is known. */
   untilWallUsAt(row: number): number {
-    return this.said[row].certificate?.untilWallUs ?? NEVER_US;
+    return this.members[row].certificate?.untilWallUs ?? NEVER_US;
   }
 
   /** Returns the smoothed round-trip time, or 0 if unknown. */
@@ -190,7 +190,7 @@ export class MemberTable implements Own {
     if (row > 0) this.narrow[(row - 1) * NARROW + ORDER] = row;
     this.wide[row * WIDE + INCARNATION] = incarnation;
     this.wide[row * WIDE + SEEN] = 0;
-    this.said.push(member);
+    this.members.push(member);
     this.nextExpiryWallUs = Math.min(this.nextExpiryWallUs, this.untilWallUsAt(row));
     this.place(row);
     this.include(row, rank);
@@ -200,7 +200,7 @@ export class MemberTable implements Own {
   /** Replaces a member's certificate. `member` is the member's latest update, carrying the new certificate. */
   renew(row: number, rank: number, member: Member): void {
     this.exclude(row, rank);
-    this.said[row] = member;
+    this.members[row] = member;
     this.include(row, rank);
     this.findNextExpiry();
   }
@@ -208,7 +208,7 @@ export class MemberTable implements Own {
   /** Applies an ALIVE update. `member` must carry the member's existing certificate. */
   revive(row: number, rank: number, member: Member): void {
     this.exclude(row, rank);
-    this.said[row] = member;
+    this.members[row] = member;
     this.wide[row * WIDE + INCARNATION] = member.incarnation;
     const at = row * NARROW + STATE;
     this.narrow[at] = (this.narrow[at] & ~127) | ALIVE | (member.types << TYPES);
@@ -232,9 +232,9 @@ export class MemberTable implements Own {
     if (row !== last) {
       for (let i = 0; i < ORDER; i++) this.narrow[row * NARROW + i] = this.narrow[last * NARROW + i];
       for (let i = 0; i < WIDE; i++) this.wide[row * WIDE + i] = this.wide[last * WIDE + i];
-      this.said[row] = this.said[last];
+      this.members[row] = this.members[last];
     }
-    this.said.length = this.count;
+    this.members.length = this.count;
     this.findNextExpiry();
     this.slots.fill(0);
     for (let i = 0; i < this.count; i++) this.place(i);
@@ -297,7 +297,7 @@ export class MemberTable implements Own {
     copy.wide = this.wide.slice();
     copy.slots = this.slots.slice();
     copy.shift = this.shift;
-    copy.said = this.said.slice();
+    copy.members = this.members.slice();
     for (const name of ['sum', 'live'] as const) {
       copy[name].high = this[name].high;
       copy[name].low = this[name].low;
@@ -336,7 +336,7 @@ export class MemberTable implements Own {
 
   /** Sets `term` to the hash of a member's replicated fields, which excludes local observations. */
   private describe(row: number, rank: number): void {
-    const member = this.said[row];
+    const member = this.members[row];
     const isAsSent = member.incarnation === this.incarnationAt(row);
     if (isAsSent && readCachedTerm(member, rank, this.term)) return;
     this.term.clear().integer(rank).integer(this.incarnationAt(row)).word(this.typesAt(row));

@@ -66,7 +66,7 @@ export const membershipShape = record({
   startedUs: integer,
   isLeaving: flag,
   /** True once another member has sent this node its member table. */
-  isTold: flag,
+  isReported: flag,
   /** The Lifeguard local health score. Higher means less healthy. */
   score: integer,
   /** The sequence number of the pending STORE, or 0 if there is none. */
@@ -97,7 +97,7 @@ export function createMembership(table: MemberTable, nowUs: number): Membership 
     indexNodes: [],
     startedUs: nowUs,
     isLeaving: false,
-    isTold: false,
+    isReported: false,
     score: 0,
     storing: 0,
     probe: {

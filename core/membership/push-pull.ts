@@ -93,8 +93,11 @@ export function onPushPullAlarm(step: Step, membership: Membership): void {
  * Returns true if a stored contact may be a member that this node has not heard of since it started. Storing the
  * incomplete table would make that member a stranger, whose requests get a final refusal.
  */
-function awaitsContacts({ node, now }: Step, { table, isTold, startedUs }: Membership): boolean {
-  if (isTold || now.monoUs >= startedUs + node.config.parameters.forgetUs) return false;
+function awaitsContacts(
+  { node, now }: Step,
+  { table, isReported: isReported, startedUs }: Membership,
+): boolean {
+  if (isReported || now.monoUs >= startedUs + node.config.parameters.forgetUs) return false;
   return node.known.some(({ peer }) => peer !== null && table.find(peer) < 0);
 }
 
@@ -193,7 +196,7 @@ export function onMembers(step: Step, membership: Membership, envelope: Envelope
   if (wasAlone) membership.queue.keepOnly(node.self);
   const isSame = table.liveHigh === liveHigh && table.liveLow === liveLow;
   if (isLast) {
-    membership.isTold = true;
+    membership.isReported = true;
     rememberMembers(step, membership);
     // The sender was not admitted here. Operators that this node does not know may have readmitted all members.
     if (mark('members-unadmitted', table.find(from) < 0)) node.hooks.onUnknownOperators(step, from);
@@ -208,7 +211,7 @@ function mergeTable(step: Step, membership: Membership, rows: readonly Member[],
   let next = 0;
   for (const update of rows) {
     // Fast path: a table that was copied from the sender has the same rows in the same order.
-    if (next < table.count && table.saidAt(next) === update) next++;
+    if (next < table.count && table.memberAt(next) === update) next++;
     else if (update.state === ALIVE) next = mergeUpdate(step, membership, update, from) + 1;
     else isAnyAccused = true;
   }

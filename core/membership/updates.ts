@@ -10,7 +10,7 @@ import type { Suspicion } from './suspicion.ts';
 
 /** Builds the update for a row. Set `isCertified` to include the certificate for receivers that may lack it. */
 export function memberAt(table: MemberTable, row: number, from: Peer | null, isCertified: boolean): Member {
-  if (isCertified && from === null && table.stateAt(row) === ALIVE) return table.saidAt(row);
+  if (isCertified && from === null && table.stateAt(row) === ALIVE) return table.memberAt(row);
   return {
     peer: table.peerAt(row),
     incarnation: table.incarnationAt(row),

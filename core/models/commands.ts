@@ -243,7 +243,7 @@ function drop(step: Step, host: ModelHost, model: string, current: ActiveVersion
 }
 
 function refusal(code: ErrorCode, detail: Reason) {
-  return { code, retryAfterUs: isRetryable(code) ? RETRY_US : 0, detail, struck: [] };
+  return { code, retryAfterUs: isRetryable(code) ? RETRY_US : 0, detail, rejected: [] };
 }
 
 function refuse(step: Step, envelope: Envelope, code: ErrorCode, detail: Reason): void {

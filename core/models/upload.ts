@@ -120,5 +120,5 @@ function holderOf(node: Node, host: ModelHost, id: string): Holder {
 }
 
 function refusal(code: ErrorCode) {
-  return { code, retryAfterUs: isRetryable(code) ? RETRY_US : 0, struck: [] };
+  return { code, retryAfterUs: isRetryable(code) ? RETRY_US : 0, rejected: [] };
 }

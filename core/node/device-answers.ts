@@ -65,11 +65,11 @@ export function findDeviceCallers({
   note('features', features.asked?.keys() ?? []);
   // A failed write is not pending. Its retry gets a new sequence number.
   for (const [n, { hasFailed }] of features.writes ?? []) if (!hasFailed) note('features', [n]);
-  note('known-hosts', [podClient?.circleStoring]);
+  note('known-hosts', [podClient?.knownHostsWrite]);
   note('membership', [membership?.storing]);
   note('models', [models?.signing?.n, ...(models?.stocking.map(({ n }) => n) ?? [])]);
   note('models', models?.pull?.wanted.map(({ storing }) => storing) ?? []);
-  note('pods', [pods?.circleStoring, ...(pods?.works.entries().map(({ signing }) => signing) ?? [])]);
+  note('pods', [pods?.knownHostsWrite, ...(pods?.works.entries().map(({ signing }) => signing) ?? [])]);
   note(
     'pods',
     [...(pods?.entries.values() ?? [])].map(({ storing }) => storing),

@@ -89,7 +89,7 @@ function onResetOrder(step: Step, { isPreview }: ResetMajority, envelope: Envelo
   const majorities = majoritiesOf(node, now);
   if (majorities === null) {
     const detail = because('reset-too-early');
-    reply(step, envelope, REFUSED, { code: NOT_READY, retryAfterUs: CONTACT_US, detail, struck: [] });
+    reply(step, envelope, REFUSED, { code: NOT_READY, retryAfterUs: CONTACT_US, detail, rejected: [] });
     return;
   }
   const { podHosts, keyHosts, firstKey } = majorities;

@@ -137,7 +137,7 @@ export function prefetchNode({ phase, epoch, wakeAtUs, nextN }: Node): number {
 
 /** Prefetches the objects that most steps read first; see `prefetchNode`. */
 export function readAhead({ config, presence, compute }: Node): number {
-  const { nextBeatUs, said: sent } = presence;
+  const { nextBeatUs, lastBeat: sent } = presence;
   const beats = nextBeatUs + config.indexNodes.length + (sent?.load.running ?? 0);
   return compute === null ? beats : beats + compute.nextWorkingUs + compute.jobs.length;
 }

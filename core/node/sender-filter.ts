@@ -63,7 +63,7 @@ export function rejectsRole(step: Step, { sentBy, denial }: KindEntry, envelope:
   if (hasSenderRole(step.node, sentBy, envelope.from)) return false;
   countRefusal(step.node, sentBy === 'operators' ? REFUSAL_UNADMITTED : REFUSAL_MISPLACED);
   if (denial !== undefined)
-    reply(step, envelope, REFUSED, { code: NOT_ADMITTED, retryAfterUs: 0, detail: denial, struck: [] });
+    reply(step, envelope, REFUSED, { code: NOT_ADMITTED, retryAfterUs: 0, detail: denial, rejected: [] });
   return true;
 }
 
@@ -72,7 +72,7 @@ export function rejectsAccount(step: Step, { isOfUsers }: KindEntry, envelope: E
   if (!isOfUsers || envelope.kind === KEY_SPEND) return false;
   const error = findRestriction(step.node, step.now, envelope);
   if (error === null || (envelope.from === envelope.origin && isUnderWay(step.node, envelope))) return false;
-  reply(step, envelope, REFUSED, { code: error.code, retryAfterUs: 0, detail: error.detail, struck: [] });
+  reply(step, envelope, REFUSED, { code: error.code, retryAfterUs: 0, detail: error.detail, rejected: [] });
   return true;
 }
 
@@ -111,7 +111,7 @@ function interceptsTester(step: Step, { certificate }: Tester, envelope: Envelop
   countRefusal(step.node, REFUSAL_UNADMITTED);
   const detail = because('tester-forbidden');
   if (KINDS[kind]?.type === 'REQUEST')
-    reply(step, envelope, REFUSED, { code: NOT_ADMITTED, retryAfterUs: 0, detail, struck: [] });
+    reply(step, envelope, REFUSED, { code: NOT_ADMITTED, retryAfterUs: 0, detail, rejected: [] });
   return true;
 }
 
@@ -125,7 +125,7 @@ function rejectsDemoted(step: Step, envelope: Envelope): boolean {
     return false;
   mark('forwarder-demoted');
   const detail = because('forwarder-demoted');
-  reply(step, envelope, REFUSED, { code: TRUST_TOO_LOW, retryAfterUs: 0, detail, struck: [] });
+  reply(step, envelope, REFUSED, { code: TRUST_TOO_LOW, retryAfterUs: 0, detail, rejected: [] });
   return true;
 }
 
@@ -153,8 +153,8 @@ function isFromMember(node: Node, envelope: Envelope): boolean {
 
 /** Returns true if the member table may be incomplete, because the node has just started or cannot reach its contacts. */
 function mayLackMembers(node: Node, now: Now): boolean {
-  const { startedUs, table, isTold } = node.membership!;
-  if (isTold) return false;
+  const { startedUs, table, isReported: isReported } = node.membership!;
+  if (isReported) return false;
   // A restarted node may know only the one member that it has heard from, if its disk lost the list of the others.
   const mayLack = table.liveCount <= 1 || node.bootCount > 1;
   const isNew = now.monoUs < startedUs + node.config.parameters.warmUs && mayLack;
@@ -176,5 +176,5 @@ function rejectEnvelope(step: Step, envelope: Envelope, why: number): void {
   const unknown = isNew ? because('members-unknown') : because('members-only');
   const detail = isStranger ? unknown : outside;
   const retryAfterUs = isElsewhere ? AGAIN_US : 0;
-  reply(step, envelope, REFUSED, { code, retryAfterUs, detail, struck: [] });
+  reply(step, envelope, REFUSED, { code, retryAfterUs, detail, rejected: [] });
 }

@@ -45,7 +45,7 @@ export function receiveWhileStarting(step: Step, envelope: Envelope): void {
         code: NOT_READY,
         retryAfterUs,
         detail: because('starting'),
-        struck: [],
+        rejected: [],
       });
     }
     countRefusal(node, REFUSAL_STARTING);

@@ -64,7 +64,7 @@ import { beginSetWrite, isSetStored, onSetStored, restoreMajority } from '../maj
  *
  * - client/ runs on gateways: it routes requests to hosts, and encrypts and decrypts contents.
  * - operations/ runs each request on a host until it is durable.
- * - metadata/ spreads policies, consent logs and tombstones (the `law` field) to every host, under leases.
+ * - metadata/ spreads policies, consent logs and tombstones  to every host, under leases.
  * - replication/ transfers, verifies and repairs replicas (`copy` in the code).
  * - access/ authorises reads, writes and exports, and manages encryption keys.
  * - base/ has the host's state, and the rules that place and merge replicas and receipts.
@@ -73,23 +73,23 @@ import { beginSetWrite, isSetStored, onSetStored, restoreMajority } from '../maj
  */
 
 export function restorePods(node: Node, pods: PodHost, key: string, record: DiskRecord): void {
-  if (record.circle !== null) {
-    addKnownHosts(node, pods, record.circle.hosts);
-    pods.seenWallUs = record.circle.seenWallUs;
-    pods.isCircleStored = true;
-    if (record.circle.majority) restoreMajority(node, pods.majority, record.circle.majority);
-    const removals = record.circle.removals ?? null;
+  if (record.knownHosts !== null) {
+    addKnownHosts(node, pods, record.knownHosts.hosts);
+    pods.seenWallUs = record.knownHosts.seenWallUs;
+    pods.areHostsStored = true;
+    if (record.knownHosts.majority) restoreMajority(node, pods.majority, record.knownHosts.majority);
+    const removals = record.knownHosts.removals ?? null;
     if (removals !== null) Object.assign(removalsOf(pods), removals, { retired: [...removals.retired] });
   }
   if (record.podAbsence !== null) {
     pods.isQuarantined = record.podAbsence.isQuarantined;
     pods.unconfirmedUs = record.podAbsence.unconfirmedUs;
   }
-  if (record.podLaw !== null) {
-    const metadata = record.podLaw as PodEntry['law'];
+  if (record.podMetadata !== null) {
+    const metadata = record.podMetadata as PodEntry['metadata'];
     const entry = pods.entries.get(metadata.pod) ?? createEntry(pods, metadata);
-    entry.law = metadata;
-    entry.storedLawSeq = entry.lawSeq;
+    entry.metadata = metadata;
+    entry.storedMetadataSeq = entry.metadataSeq;
   }
   if (record.podStaged !== null) restoreStaged(entryOf(pods, record.podStaged.pod), record.podStaged.damaged);
   if (record.pod !== null) {
@@ -112,8 +112,8 @@ export function restorePods(node: Node, pods: PodHost, key: string, record: Disk
 function entryOf(pods: PodHost, pod: string): PodEntry {
   const known = pods.entries.get(pod);
   if (known !== undefined) return known;
-  const entry = createEntry(pods, { pod, policy: null, deletion: null, book: NO_CONSENT_LOG });
-  entry.storedLawSeq = entry.lawSeq;
+  const entry = createEntry(pods, { pod, policy: null, deletion: null, consentLog: NO_CONSENT_LOG });
+  entry.storedMetadataSeq = entry.metadataSeq;
   return entry;
 }
 
@@ -180,12 +180,12 @@ export function onPodMetadata(
   pods: PodHost,
   envelope: Envelope<typeof kinds.POD_METADATA>,
 ): void {
-  const { law: metadata, seq } = envelope.body;
+  const { metadata, seq } = envelope.body;
   const entry = learnMetadata(step, pods, metadata);
   if (entry === null) return;
-  const isStored = entry.storing === 0 && entry.storedLawSeq === entry.lawSeq;
+  const isStored = entry.storing === 0 && entry.storedMetadataSeq === entry.metadataSeq;
   const isDone =
-    isStored && entry.wanted === entry.copy && (entry.law.deletion === null || isClean(pods, entry));
+    isStored && entry.wanted === entry.copy && (entry.metadata.deletion === null || isClean(pods, entry));
   const task = replyTask(ACK_METADATA, envelope.from, envelope.originBoot, envelope.n, seq);
   if (isDone) runTask(step, pods, entry, task, DISK_FINE);
   else if (queueTask(entry, task) && entry.destroying === 0) save(step, entry);
@@ -195,9 +195,9 @@ export function onPodStored(step: Step, n: number, condition: number): void {
   const pods = step.node.pods!;
   const isWritten = condition === DISK_FINE;
   watchClock(step, pods);
-  if (n === pods.circleStoring) {
-    pods.circleStoring = 0;
-    pods.isCircleStored = isWritten && pods.circleFlying === pods.circle.length;
+  if (n === pods.knownHostsWrite) {
+    pods.knownHostsWrite = 0;
+    pods.areHostsStored = isWritten && pods.knownHostsInWrite === pods.knownHosts.length;
     if (!isWritten) return;
     onSetStored(pods.majority);
     advanceMajority(step, pods);
@@ -206,7 +206,7 @@ export function onPodStored(step: Step, n: number, condition: number): void {
   const entry = pods.entries.get(pods.index.takeStored(n) ?? '');
   if (entry === undefined) return;
   for (const task of onEntryStored(step, pods, entry, isWritten)) runTask(step, pods, entry, task, condition);
-  if (isWritten && entry.law.deletion !== null) finishDeletions(step, pods, entry);
+  if (isWritten && entry.metadata.deletion !== null) finishDeletions(step, pods, entry);
   proceedPulls(step, pods);
 }
 
@@ -235,21 +235,21 @@ function runTask(step: Step, pods: PodHost, entry: PodEntry, task: Task, conditi
   // After a failed write, send nothing. The other host will retry.
   if (condition !== DISK_FINE) return;
   if (task.what === ACK_REPLICA) {
-    if (entry.copy === null || entry.law.deletion !== null) return;
+    if (entry.copy === null || entry.metadata.deletion !== null) return;
     const { pod, keys } = entry;
     const body = {
       pod,
       revision: task.revision,
       keeping: KEPT,
       keys: [...keys],
-      law: null,
+      metadata: null,
       isVerified: null,
     };
     sendTaskReply(step, task, kinds.POD_KEPT, body);
-  } else if (entry.storedLawSeq < entry.lawSeq) {
+  } else if (entry.storedMetadataSeq < entry.metadataSeq) {
     // A confirmation covers all metadata known here, so newer metadata must be on disk first.
     if (queueTask(entry, task)) save(step, entry);
-  } else if (entry.law.deletion !== null && !isClean(pods, entry)) {
+  } else if (entry.metadata.deletion !== null && !isClean(pods, entry)) {
     // Confirm a deletion only after the keys and the replica are gone.
     queueTask(entry, task);
   } else
@@ -273,17 +273,17 @@ function sendTaskReply<K extends Kind>(
 /** Stores the list of known pod hosts. A host must be on this list before it is sent a replica. */
 function storeKnownHosts(step: Step, pods: PodHost): void {
   const { node, now } = step;
-  if (pods.circleStoring !== 0) return;
-  pods.circleFlying = pods.circle.length;
+  if (pods.knownHostsWrite !== 0) return;
+  pods.knownHostsInWrite = pods.knownHosts.length;
   pods.seenWallUs = now.wallUs;
   const { removals } = pods;
   const knownHosts = {
-    hosts: [...pods.circle],
+    hosts: [...pods.knownHosts],
     seenWallUs: lacksMetadata(node, pods, now) ? 0 : now.wallUs,
     removals: removals === null ? null : { retired: [...removals.retired], ownWallUs: removals.ownWallUs },
     majority: beginSetWrite(pods.majority),
   };
-  const writes: DiskWrite[] = [{ key: KNOWN_HOSTS_KEY, record: recordOf({ circle: knownHosts }) }];
+  const writes: DiskWrite[] = [{ key: KNOWN_HOSTS_KEY, record: recordOf({ knownHosts }) }];
   const { isQuarantined, unconfirmedUs } = pods;
   // One STORE writes both the new time and the unconfirmed clock gap, so a crash cannot lose the evidence of the gap.
   if (unconfirmedUs !== null) {
@@ -291,7 +291,7 @@ function storeKnownHosts(step: Step, pods: PodHost): void {
     const record = isOpen ? recordOf({ podAbsence: { isQuarantined, unconfirmedUs } }) : null;
     writes.push({ key: ABSENCE_KEY, record });
   }
-  pods.circleStoring = store(step, 'pods', writes);
+  pods.knownHostsWrite = store(step, 'pods', writes);
 }
 
 /** Advances any change of the set of hosts, stores it, and tells the other hosts. */
@@ -309,7 +309,7 @@ export function onPodHostAlarm(step: Step, pods: PodHost): void {
   if (isRenewing) advanceMajority(step, pods);
   reconcile(step, pods);
   const isTimeOld = step.now.wallUs - pods.seenWallUs > recordIntervalUs(step.node);
-  if (!pods.isCircleStored || isTimeOld) storeKnownHosts(step, pods);
+  if (!pods.areHostsStored || isTimeOld) storeKnownHosts(step, pods);
   onOperationsAlarm(step, pods);
   onRepairAlarm(step, pods);
   if (step.now.monoUs >= pods.nextPullUs) proceedPulls(step, pods);

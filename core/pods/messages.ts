@@ -82,7 +82,7 @@ export const POD_MESSAGES: readonly Message<Step>[] = [
     isPersonal: true,
     on: asOperation(onPodDelete, EVEN_IN_QUARANTINE),
     tester: {
-      allowsRequest: ({ deletion, circle: knownHosts }: bodies.PodDelete, user) =>
+      allowsRequest: ({ deletion, knownHosts }: bodies.PodDelete, user) =>
         deletion.owner === user && knownHosts.length === 0,
     },
   },
@@ -302,7 +302,7 @@ function onConsentCheck(step: Step, body: bodies.PodCheck, envelope: Envelope): 
 function onLeaseRequest(step: Step, pods: PodHost, envelope: Envelope<typeof kinds.LEASE>): boolean {
   if (memberStateOf(step.node, envelope.from) === null) return false;
   // Refuse a metadata request from an unknown host, so that it retries. An empty reply would look complete.
-  if (envelope.body.wantsLaws && !isPeerHost(step.node, envelope.from)) return false;
+  if (envelope.body.wantsMetadata && !isPeerHost(step.node, envelope.from)) return false;
   // A reply without the public key would say that this host stores no keys, and a handover would not wait for it.
   const isStarting = pods.agreement === '' && step.node.config.manifest.podStorage!.encryption;
   if (!isStarting) onLease(step, pods, envelope);
@@ -316,7 +316,7 @@ function onClientLeased({ node, now }: Step, envelope: Envelope<typeof kinds.LEA
 function onHostLeased(step: Step, pods: PodHost, envelope: Envelope<typeof kinds.LEASED>): void {
   onLeased(step, pods, envelope);
   advanceMajority(step, pods);
-  const { isComplete, laws: metadataList } = envelope.body;
+  const { isComplete, metadata: metadataList } = envelope.body;
   if (isComplete || metadataList.length === 0) askInventory(step, pods, envelope.from);
 }
 
@@ -332,7 +332,7 @@ function onMetadataStored(
   pods: PodHost,
   envelope: Envelope<typeof kinds.POD_METADATA_STORED>,
 ): void {
-  const { pod, circle: knownHosts, majority = null } = envelope.body;
+  const { pod, knownHosts, majority = null } = envelope.body;
   const entry = pods.entries.get(pod);
   if (entry === undefined) return;
   if (majority === null || !acceptReport(step.node, pods, envelope.from, majority)) return;

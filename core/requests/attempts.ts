@@ -50,7 +50,7 @@ export function ask<K extends Kind>(
   out.send(kind, node.self, asked, search.origin, search.originBoot, search.n, search.attempt, body);
   awaitPeer(searcher, search, now, asked, parameters.silenceUs);
   if (check !== null) assertAttempt(searcher, search, now.monoUs, parameters);
-  noteRequest(step, search, NOTE_ASKED, search.want.model, asked, search.stage, 0, search.struck);
+  noteRequest(step, search, NOTE_ASKED, search.want.model, asked, search.stage, 0, search.rejected);
   return true;
 }
 

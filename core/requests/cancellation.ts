@@ -31,7 +31,7 @@ export function findSearchOfSender({ searches }: Searcher, envelope: Envelope): 
 export function cancelSearch(step: Step, search: Search): Outcome | null {
   if (search.held !== null) return null;
   search.isCancelled = true;
-  if (search.asked === NOBODY || search.isFinding) return cancelled(search.struck);
+  if (search.asked === NOBODY || search.isFinding) return cancelled(search.rejected);
   repeatCancel(step, search);
   return null;
 }
@@ -40,12 +40,12 @@ export function repeatCancel(step: Step, search: Search): void {
   if (search.isCancelled === true) sendToAwaitedPeer(step, search, CANCEL, {});
 }
 
-export function cancelled(rejected: Search['struck']): Outcome {
+export function cancelled(rejected: Search['rejected']): Outcome {
   return refusal(CANCELLED, because('cancelled'), rejected);
 }
 
 /** The outcome of an abandoned search. It is retryable, in case the caller is waiting again when it arrives. */
-export function abandoned({ struck: rejected }: Search): Outcome {
+export function abandoned({ rejected }: Search): Outcome {
   return refusal(NOT_READY, because('request-abandoned'), rejected);
 }
 

@@ -161,7 +161,7 @@ export function endSearch(step: Step, gateway: Gateway, search: Search, outcome:
 function withTrueCause(outcome: Outcome): Outcome {
   const { refused } = outcome;
   if (refused?.code !== OVERLOADED || codeOf(refused.detail) !== 'no-reachable-node') return outcome;
-  return refusal(OVERLOADED, '', refused.struck, refused.retryAfterUs);
+  return refusal(OVERLOADED, '', refused.rejected, refused.retryAfterUs);
 }
 
 /** Releases an answer that a feature has held back. Returns false if the request's deadline has already passed. */
@@ -182,7 +182,7 @@ export function releaseAnswer(
   return isInTime;
 }
 
-function heldTooLong({ struck: rejected }: Search): Outcome {
+function heldTooLong({ rejected }: Search): Outcome {
   return refusal(DEADLINE_EXCEEDED, because('answer-held-back'), rejected);
 }
 
@@ -298,7 +298,7 @@ function noteOutcome(step: Step, request: RequestId, spec: RequestSpec, outcome:
   } else if (outcome.agent !== null) {
     noteRequest(step, request, NOTE_OUTCOME, spec.model, outcome.agent.host, STAGE_CLUSTER, OK, []);
   } else {
-    const { code, struck: rejected } = outcome.refused;
+    const { code, rejected } = outcome.refused;
     noteRequest(step, request, NOTE_OUTCOME, spec.model, step.node.self, 0, code, rejected);
   }
 }

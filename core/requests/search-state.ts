@@ -92,7 +92,7 @@ export const searchShape = record({
   /** When the candidates arrived; until then, when the search began. */
   foundUs: integer,
   bridges: shared(list(peer, kinds.MAX_BRIDGES)),
-  struck: list(kinds.rejectedCandidateShape, kinds.MAX_REJECTED),
+  rejected: list(kinds.rejectedCandidateShape, kinds.MAX_REJECTED),
   priority: optional(priorityShape),
   /** The answer, while a feature holds it back. */
   held: optional(shared(kinds.answerBody)),
@@ -131,8 +131,11 @@ export function createSearcher(): Searcher {
 /** Records rejected candidates, without duplicates. The list is shared with sent messages, so it is copied on write. */
 export function reject(search: Search, rejected: readonly kinds.RejectedCandidate[]): void {
   for (const entry of rejected) {
-    const isKnown = search.struck.some(({ peer, reason }) => peer === entry.peer && reason === entry.reason);
-    if (!isKnown && search.struck.length < kinds.MAX_REJECTED) search.struck = [...search.struck, entry];
+    const isKnown = search.rejected.some(
+      ({ peer, reason }) => peer === entry.peer && reason === entry.reason,
+    );
+    if (!isKnown && search.rejected.length < kinds.MAX_REJECTED)
+      search.rejected = [...search.rejected, entry];
   }
 }
 

@@ -122,7 +122,7 @@ export function openSearch(
     candidates: null,
     foundUs: now.monoUs,
     bridges: [],
-    struck: [],
+    rejected: [],
     priority,
     held: null,
     stream: null,
@@ -180,7 +180,9 @@ export function onPiece(
 }
 
 function tooLate(search: Search, now: Now, detail: Reason): Outcome {
-  return hasStreamed(search) ? expiredStream(search, now) : refusal(DEADLINE_EXCEEDED, detail, search.struck);
+  return hasStreamed(search)
+    ? expiredStream(search, now)
+    : refusal(DEADLINE_EXCEEDED, detail, search.rejected);
 }
 
 export function onAnswer(
@@ -257,7 +259,7 @@ export function onRefused(
   envelope: Envelope<typeof kinds.REFUSED>,
 ): Outcome | null {
   const { node, now } = step;
-  const { code, struck: rejected, detail, retryAfterUs } = envelope.body;
+  const { code, rejected, detail, retryAfterUs } = envelope.body;
   const isFinding = search.isFinding;
   if (!isFinding) noteRefusal(step, searcher, search, code);
   releasePeer(searcher, search);
@@ -266,9 +268,9 @@ export function onRefused(
   if (isFinding) return advance(step, searcher, search);
 
   if (check !== null) assertBreaker(searcher.targets.get(envelope.from), search.stage, code);
-  if (code === INVALID_REQUEST) return refusal(code, detail, search.struck);
+  if (code === INVALID_REQUEST) return refusal(code, detail, search.rejected);
   if (hasStreamed(search)) return endOfStream(search, code, detail);
-  if (search.isCancelled === true) return cancelled(search.struck);
+  if (search.isCancelled === true) return cancelled(search.rejected);
 
   if (search.stage !== STAGE_FEDERATION) noteJob(searcher.targets, envelope.from, 'endedUs', now.monoUs);
   if (search.scope === SCOPE_OUTWARD && code === OVERLOADED)
@@ -307,15 +309,15 @@ export function onRefused(
     const isFinal = search.scope === SCOPE_ALL && code !== CLUSTER_UNREACHABLE && code !== NOT_READY;
     if (isFinal) {
       const isOfRejections = [NO_CAPABLE_NODE, NO_ELIGIBLE_NODE, OVERLOADED, TRUST_TOO_LOW].includes(code);
-      const named = isOfRejections ? errorOfRejections(search.struck) : code;
-      return refusal(named, detail, search.struck, named === OVERLOADED ? estimateRetryUs(search) : 0);
+      const named = isOfRejections ? errorOfRejections(search.rejected) : code;
+      return refusal(named, detail, search.rejected, named === OVERLOADED ? estimateRetryUs(search) : 0);
     }
   } else {
     reject(search, [own]);
   }
 
   // Any other node would refuse for the same reason.
-  if (code === DEADLINE_EXCEEDED || code === CONSENT_REQUIRED) return refusal(code, detail, search.struck);
+  if (code === DEADLINE_EXCEEDED || code === CONSENT_REQUIRED) return refusal(code, detail, search.rejected);
   noteRejected(step, search, envelope.from, code);
   return advance(step, searcher, search);
 }
@@ -323,7 +325,7 @@ export function onRefused(
 /** Returns the outcome of a partly delivered stream that the next hop has ended with a refusal. */
 function endOfStream(search: Search, code: ErrorCode, detail: Reason): Outcome {
   const isPassedOn = [DEADLINE_EXCEEDED, CONSENT_REQUIRED, UNKNOWN_OUTCOME].includes(code);
-  return isPassedOn ? refusal(code, detail, search.struck) : brokenStream(search, detail);
+  return isPassedOn ? refusal(code, detail, search.rejected) : brokenStream(search, detail);
 }
 
 /** Times out all searches that wait for a peer immediately, because the connection to it was refused. */
@@ -347,7 +349,7 @@ export function onSearchDue(step: Step, searcher: Searcher, search: Search): Out
     if (!isFinding) recordPeerFailure(step, searcher, silent);
     // The host may have started the agent, so a retry could start it twice (R5.3-2).
     if (!isFinding && search.plan !== null)
-      return refusal(UNKNOWN_OUTCOME, because('agent-host-timed-out'), search.struck);
+      return refusal(UNKNOWN_OUTCOME, because('agent-host-timed-out'), search.rejected);
     if (hasStreamed(search)) return brokenStream(search, because('stream-source-timed-out'));
     if (isFinding) recordIndexTimeout(node, searcher.recall, now, silent);
     else {
@@ -412,7 +414,7 @@ function noteRejected(
   search: Search,
   asked: Peer,
   code: ErrorCode,
-  rejected: readonly kinds.RejectedCandidate[] = search.struck,
+  rejected: readonly kinds.RejectedCandidate[] = search.rejected,
 ): void {
   noteRequest(step, search, kinds.NOTE_REJECTED, search.want.model, asked, search.stage, code, rejected);
 }

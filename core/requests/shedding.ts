@@ -54,7 +54,7 @@ export function recordOverload(
   // An agent or a request with pods may have hit a full disk, which says nothing about the capacity for others.
   if (search.plan !== null || want.pods.length > 0) return full;
   // A node that was too slow for this deadline may have room for a request with a longer one.
-  if (search.struck.some(({ reason }) => reason === REJECTED_NOT_SOONER)) return full;
+  if (search.rejected.some(({ reason }) => reason === REJECTED_NOT_SOONER)) return full;
   const what = sheddingKeyOf(want);
   const share = shareOf(search);
   const others = (full ?? []).filter(

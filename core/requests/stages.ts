@@ -71,9 +71,9 @@ import { assertEjections } from './assertions.ts';
 /** Advances a search through its stages: this node, its cluster, then peered clusters. Returns null while it waits. */
 export function advance(step: Step, searcher: Searcher, search: Search): Outcome | null {
   const { node, now } = step;
-  if (search.isCancelled === true) return cancelled(search.struck);
+  if (search.isCancelled === true) return cancelled(search.rejected);
   if (isPastDeadline(search, now))
-    return refusal(DEADLINE_EXCEEDED, because('no-answer-by-deadline'), search.struck);
+    return refusal(DEADLINE_EXCEEDED, because('no-answer-by-deadline'), search.rejected);
   const needsPlace = search.scope === SCOPE_INWARD && !hasPlace(search);
   if (needsPlace && isAtLimit(node.bridge!, search.path[0], search.priority)) return null;
 
@@ -94,16 +94,16 @@ export function advance(step: Step, searcher: Searcher, search: Search): Outcome
   if (endSpillover(search)) return advance(step, searcher, search);
 
   const hasNoLookupResult =
-    search.scope !== SCOPE_OUTWARD && search.candidates === null && search.struck.length === 0;
-  if (hasNoLookupResult) return refusal(NOT_READY, because('index-timed-out'), search.struck);
+    search.scope !== SCOPE_OUTWARD && search.candidates === null && search.rejected.length === 0;
+  if (hasNoLookupResult) return refusal(NOT_READY, because('index-timed-out'), search.rejected);
   // Without a live bridge, the offers of other clusters are unknown, so do not report that none has the model.
   if (search.scope === SCOPE_ALL && search.bridges.length === 0) reject(search, lostBridges(node));
-  const isOfferedByNobody = search.struck.length === 0;
+  const isOfferedByNobody = search.rejected.length === 0;
   const detail = isOfferedByNobody
     ? because('no-reachable-node', search.want.model)
-    : describeBorderRefusal(search.struck);
-  const code = errorOfRejections(search.struck);
-  return refusal(code, detail, search.struck, code === OVERLOADED ? estimateRetryUs(search) : 0);
+    : describeBorderRefusal(search.rejected);
+  const code = errorOfRejections(search.rejected);
+  return refusal(code, detail, search.rejected, code === OVERLOADED ? estimateRetryUs(search) : 0);
 }
 
 /**

@@ -56,7 +56,7 @@ export const MODEL_RESTARTED = because('model-restarted');
 
 /** Returns the outcome of an interrupted stream. The error is not definite, because the user has part of the answer. */
 export function brokenStream(search: Search, cause: Reason): Outcome {
-  return refusal(UNKNOWN_OUTCOME, because('stream-broke', cause), search.struck);
+  return refusal(UNKNOWN_OUTCOME, because('stream-broke', cause), search.rejected);
 }
 
 /** Returns the outcome of a partly delivered stream that has stalled or exceeded its maximum duration. */
@@ -68,5 +68,5 @@ export function expiredStream(search: Search, now: Now): Outcome {
   );
   const isTooLong = now.monoUs >= search.stream!.untilUs!;
   const detail = isTooLong ? because('stream-too-long') : because('stream-stalled');
-  return refusal(DEADLINE_EXCEEDED, detail, search.struck);
+  return refusal(DEADLINE_EXCEEDED, detail, search.rejected);
 }

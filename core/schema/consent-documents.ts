@@ -1,5 +1,5 @@
 import { name } from './manifest.ts';
-import { integer, list, optional, peer, record, text, upTo, type Of } from '../kernel/shape.ts';
+import { integer, list, optional, peer, record, text, upTo, type Of, inJsonAs } from '../kernel/shape.ts';
 import { AUTHORISATIONS } from './authorisations.ts';
 import { podId } from './pod-terms.ts';
 
@@ -63,7 +63,7 @@ const wordShape = record({
   by: peer,
   /** Starts at 1 and rises with each later reply. */
   version: integer,
-  said: upTo(DECISIONS.length - 1),
+  decision: inJsonAs('said', upTo(DECISIONS.length - 1)),
   /** The kind of authorisation, if the reply grants one. */
   authorisation: upTo(AUTHORISATIONS.length - 1),
   /** The owner's question or requested change. */

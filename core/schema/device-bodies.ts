@@ -97,7 +97,7 @@ export const notedBody = record({
   chosen: peer,
   stage: upTo(STAGES.length - 1),
   code: upTo(ERROR_CODES.length - 1),
-  struck: rejectedCandidates,
+  rejected: rejectedCandidates,
   /** An explanation, if the other fields are not enough. */
   why: reasonShape(MAX_WHY),
 });

@@ -89,7 +89,7 @@ export const NOTE_LEVEL = 20;
 export const NOTE_EXPIRED = 21;
 
 /**
- * A pod's placement changed. In all pod notes, `model` is the pod id. Here `why` is the placement rule, and `struck`
+ * A pod's placement changed. In all pod notes, `model` is the pod id. Here `why` is the placement rule, and `rejected`
  * lists all pod hosts, each with its region in `cluster` and its PLACEMENTS index in `reason`.
  */
 export const NOTE_POD_PLACED = 22;
@@ -99,7 +99,7 @@ export const NOTE_POD_KEPT = 23;
 export const NOTE_POD_GONE = 24;
 /** The node declined a replica from `chosen`, for the reason in `why`. */
 export const NOTE_POD_DECLINED = 25;
-/** A deletion is not certified yet. `struck` lists the missing pod hosts, each with its ABSENCES index in `reason`. */
+/** A deletion is not certified yet. `rejected` lists the missing pod hosts, each with its ABSENCES index in `reason`. */
 export const NOTE_POD_PENDING = 26;
 export const NOTE_POD_DELETED = 27;
 
@@ -109,7 +109,7 @@ export const NOTE_MODEL_RUNS = 28;
 export const NOTE_MODEL_BACK = 29;
 /** A version passed its canary trial on this node. */
 export const NOTE_MODEL_PROVEN = 30;
-/** The node finished downloading a version from the holders in `struck`. */
+/** The node finished downloading a version from the holders in `rejected`. */
 export const NOTE_MODEL_PULLED = 31;
 /** The node deleted a version from its disk. */
 export const NOTE_MODEL_GONE = 32;

@@ -15,6 +15,7 @@ import {
   type Of,
   type Shape,
   type WithOptional,
+  inJsonAs,
 } from '../kernel/shape.ts';
 import { agreementKey, MAX_POD_KEYS } from './key-bodies.ts';
 import { consentLogShape, permissionShape, USES } from './consent-documents.ts';
@@ -86,14 +87,14 @@ export type PodCopy = Readonly<Of<typeof podCopyShape>>;
 
 export const EMPTY_COPY: PodCopy = { versions: [], recent: [], receipts: [], taken: [], spent: [] };
 
-/** A pod's metadata ("law"). Every pod host of the cluster stores it, even without a replica. */
+/** A pod's metadata . Every pod host of the cluster stores it, even without a replica. */
 export const podMetadataShape = record({
   pod: podId,
   /** Null once the pod is deleted. */
   policy: optional(podPolicyShape),
   deletion: optional(tombstoneShape),
   /** The consent log; empty once the pod is deleted. */
-  book: consentLogShape,
+  consentLog: inJsonAs('book', consentLogShape),
 });
 export type PodMetadata = Readonly<Of<typeof podMetadataShape>>;
 
@@ -129,7 +130,7 @@ export const leaseBody = record({
   boot: integer,
   seen: integer,
   /** True if the sender wants the metadata. Gateways do not. */
-  wantsLaws: flag,
+  wantsMetadata: flag,
   region: name,
   /** True if the sender's clock has jumped, and it wants to compare clocks. */
   wantsClock: trailingField(flag),
@@ -149,7 +150,7 @@ export const leasedBody = record({
   boot: integer,
   seen: integer,
   isComplete: flag,
-  laws: list(podMetadataShape, MAX_METADATA_PER_REPLY),
+  metadata: list(podMetadataShape, MAX_METADATA_PER_REPLY),
   region: name,
   /** The host's own view of its trust level (R8.1-2). Attestations are included if the caller has not seen this boot yet. */
   trust: upTo(4),
@@ -224,7 +225,7 @@ export type PodChecked = Readonly<Of<typeof podCheckedBody>>;
 export const podConsentBody = record({
   owner: peer,
   number: integer,
-  told: consentLogShape,
+  submitted: consentLogShape,
   /** The owner has collected the receipts up to this vector. */
   taken: vectorShape,
   ...time,
@@ -232,7 +233,7 @@ export const podConsentBody = record({
 /** The part of the consent log that the caller may see, and the receipts if the caller is the owner. */
 export const podConsentedBody = record({
   pod: podId,
-  book: consentLogShape,
+  consentLog: inJsonAs('book', consentLogShape),
   receipts: list(receiptShape, MAX_RECEIPTS),
   taken: vectorShape,
   /** For the owner: true if the pod has encrypted content, which restricts its use by agents (R6.1-4). */
@@ -241,7 +242,7 @@ export const podConsentedBody = record({
 export const podDeleteBody = record({
   deletion: podDeletionShape,
   /** All pod hosts that the gateway has ever known. The gateway sets this field. */
-  circle: list(peer, MAX_KNOWN_HOSTS),
+  knownHosts: list(peer, MAX_KNOWN_HOSTS),
   ...time,
 });
 export const podPolicyBody = record({ policy: podPolicyShape, ...time });
@@ -351,13 +352,13 @@ const podKeptFields = record({
   /** The ids of the pod's keys that the replying host has stored. */
   keys: list(integer, MAX_POD_KEYS),
   /** Metadata that the replica's sender lacks. */
-  law: optional(podMetadataShape),
+  metadata: optional(podMetadataShape),
   /** True if the host has just read its replica and keys from its disk, and found them intact. */
   isVerified: trailingField(flag),
 });
 export const podKeptBody: Shape<PodKept> = podKeptFields;
 export const podMetadataBody = record({
-  law: podMetadataShape,
+  metadata: podMetadataShape,
   /** The sender's sequence number for metadata, which the reply echoes. */
   seq: integer,
 });
@@ -370,7 +371,7 @@ export const podMetadataAckBody = record({
   /** For how long nodes that received the pod's data earlier may still start to use it. */
   inUseUs: integer,
   /** The pod hosts that the confirming host knows. They must confirm too. */
-  circle: list(peer, MAX_KNOWN_HOSTS),
+  knownHosts: list(peer, MAX_KNOWN_HOSTS),
   majority: trailingField(hostReportShape),
 });
 export type Lease = Readonly<Of<typeof leaseBody>>;

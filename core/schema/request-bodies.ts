@@ -12,6 +12,7 @@ import {
   type Of,
   type Shape,
   type WithOptional,
+  inJsonAs,
 } from '../kernel/shape.ts';
 import { ERROR_CODES, STAGES, REJECTION_REASONS } from './outcomes.ts';
 import { priorityShape } from './priority.ts';
@@ -149,7 +150,7 @@ export const refusedShape = record({
   code: upTo(ERROR_CODES.length - 1),
   retryAfterUs: integer,
   detail: reasonShape(MAX_DETAIL),
-  struck: rejectedCandidates,
+  rejected: inJsonAs('struck', rejectedCandidates),
 });
 
 export type Found = Readonly<Of<typeof foundShape>>;

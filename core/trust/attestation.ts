@@ -118,11 +118,11 @@ export function attestedTrust(
 export function ownTrust(node: Node, now: Now): number {
   const { config } = node;
   const { manifest, attestations } = config;
-  const { valid, toldLevel, toldUntilUs } = node.presence;
-  if (now.monoUs >= toldUntilUs) return attestedTrust(config, now, manifest, attestations, valid);
+  const { valid, reportedLevel: reportedLevel, reportedUntilUs: reportedUntilUs } = node.presence;
+  if (now.monoUs >= reportedUntilUs) return attestedTrust(config, now, manifest, attestations, valid);
   return Math.min(
     Math.max(manifest.claimedTrust, EXPERIMENTAL),
-    toldLevel,
+    reportedLevel,
     trustCeilingOf(config, manifest.id),
   );
 }

@@ -33,7 +33,7 @@ function voidingWriteOf(pure: Pure, records: Records, nowWallUs: number): DiskWr
   const key = `${voiding.name}/${VOIDING_KEY}`;
   const stored = records.get(key)?.feature?.document;
   const earlier = stored === undefined ? null : readDocument(pure, voidingShape, stored);
-  const seenWallUs = records.get(KNOWN_HOSTS_KEY)?.circle?.seenWallUs ?? 0;
+  const seenWallUs = records.get(KNOWN_HOSTS_KEY)?.knownHosts?.seenWallUs ?? 0;
   const wallUs = Math.max(nowWallUs, earlier?.wallUs ?? 0, seenWallUs);
   const document = writeDocument(pure, voidingShape, { wallUs });
   return { key, record: recordOf({ feature: { feature: voiding.name, document } }) };
@@ -44,7 +44,12 @@ function policyWriteOf(records: Records, { pod: replica }: DiskRecord): DiskWrit
   if (!replica?.policy) return null;
   const { pod, policy } = replica;
   const key = metadataKey(pod);
-  const known = records.get(key)?.podLaw ?? { pod, policy: null, deletion: null, book: NO_CONSENT_LOG };
+  const known = records.get(key)?.podMetadata ?? {
+    pod,
+    policy: null,
+    deletion: null,
+    consentLog: NO_CONSENT_LOG,
+  };
   if (known.deletion !== null || versionOf(known) >= policy.terms.version) return null;
-  return { key, record: recordOf({ podLaw: { ...known, policy } }) };
+  return { key, record: recordOf({ podMetadata: { ...known, policy } }) };
 }

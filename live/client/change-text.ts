@@ -89,14 +89,14 @@ export function formatParameter(name: string, value: number): string {
 }
 
 export function changeOf(what: ChangeName, fields: Partial<Change>): Change {
-  return { what: numberOfChange(what), name: '', value: null, subject: null, teller: null, ...fields };
+  return { what: numberOfChange(what), name: '', value: null, subject: null, validator: null, ...fields };
 }
 
 /** The application of a prospective operator. */
 export interface Candidate {
   readonly name: string;
   readonly operator: string;
-  readonly teller: string;
+  readonly validator: string;
   readonly boot: number;
 }
 
@@ -123,11 +123,11 @@ export interface ChangeOptions {
 export function readChanges(wanted: ChangeOptions, log: DecisionLog): Change[] {
   const { ids } = log;
   return [
-    ...(wanted.admit ?? []).map(({ name, operator, teller: validator, boot }) =>
+    ...(wanted.admit ?? []).map(({ name, operator, validator, boot }) =>
       changeOf('admit-operator', {
         name,
         subject: ids.peerOf(operator),
-        teller: ids.peerOf(validator),
+        validator: ids.peerOf(validator),
         value: boot,
       }),
     ),
@@ -209,7 +209,7 @@ export function formatChangeValue({ what, name, value }: Change): string {
 }
 
 export function describeChange(change: Change, log: DecisionLog): string {
-  const { what, name, value, subject, teller: validator } = change;
+  const { what, name, value, subject, validator } = change;
   const whom = subject === null ? '' : name || log.callOperator(subject);
   const isAppointed = Boolean(log.archive?.charter.council);
   const key = subject === null ? '' : `the key ${fingerprintOf(log.ids.idOf(subject))}`;

@@ -32,7 +32,7 @@ export class CharterDraft {
     this.charter = found;
   }
 
-  /** Creates an unsigned draft. `tellers` lists the validators in operator order. `log` is the parsed form of `json`. */
+  /** Creates an unsigned draft. `validators` lists the validators in operator order. `log` is the parsed form of `json`. */
   static draft(
     json: Record<string, unknown>,
     { ids, genesis: founding, wallUs }: DecisionLog,
@@ -47,9 +47,9 @@ export class CharterDraft {
       tracks: [...tracks],
       signatures: [],
       council: null,
-      tellers: founding.operators.map((operator, i) => {
+      validators: founding.operators.map((operator, i) => {
         const { id, bootNumber: boot } = validators[i]!;
-        return { operator, teller: ids.peerOf(id), boot };
+        return { operator, validator: ids.peerOf(id), boot };
       }),
     };
     const called = Object.fromEntries(validators.map(({ id, name }) => [id, name]));

@@ -201,7 +201,7 @@ export function operatorLabel(
 /** Returns the cluster of each current and former seat holder of an appointed council. */
 function seatHoldersOf({ charter, chain }: Archive): Map<Peer, string> {
   const holders = new Map(
-    charter.tellers.map(({ operator }, i) => [operator, charter.council!.clusters[i]!]),
+    charter.validators.map(({ operator }, i) => [operator, charter.council!.clusters[i]!]),
   );
   for (const { what, name, subject } of chain.effects.map(({ change }) => change))
     if (subject !== null && ['seat', 'cluster'].includes(CHANGES[what]!))

@@ -137,6 +137,6 @@ export function findMissingPeerings(
 }
 
 /** Returns false if the seat's node is banned, or is the placeholder of a replaced key (see key-replacement.ts). */
-export function hasValidator({ effects }: Rules, { operator, teller: validator }: Seat): boolean {
+export function hasValidator({ effects }: Rules, { operator, validator }: Seat): boolean {
   return validator !== operator && effects.get(`node ${validator}`)?.change.value !== 0;
 }

@@ -133,7 +133,7 @@ export class Operator {
       .filter(({ operator }) => operator === this.peer)
       .sort((left, right) => right.version - left.version);
     const latest = pending[0] ?? (seat.votesFromWallUs === NEVER_US ? null : seat);
-    return latest?.teller === this.caller.ids.peerOf(id) && latest.boot === bootNumber;
+    return latest?.validator === this.caller.ids.peerOf(id) && latest.boot === bootNumber;
   }
 
   /** Appoints this operator's validator, effective from the next entry. */
@@ -143,7 +143,7 @@ export class Operator {
     const terms = {
       chain: this.chain.id,
       operator: this.peer,
-      teller: this.caller.ids.peerOf(id),
+      validator: this.caller.ids.peerOf(id),
       boot: bootNumber,
       version: this.nextVersion(known),
     };

@@ -315,10 +315,12 @@ export class PodOwner {
       // The first withdrawal cancels by time, and the second by sequence number.
       const consentLog = { all: this.signWithdrawal(number, ''), withdrawals: [everything] };
       const answer = await this.say(number, consentLog);
-      const isLast = answer.book.withdrawals.some(({ signature }) => signature === everything.signature);
+      const isLast = answer.consentLog.withdrawals.some(
+        ({ signature }) => signature === everything.signature,
+      );
       if (isLast) return answer;
       // An earlier withdrawal has a higher sequence number, and consent may have been granted since. Retry above it.
-      after = lastRevocation(answer.book);
+      after = lastRevocation(answer.consentLog);
     }
   }
 
@@ -331,7 +333,7 @@ export class PodOwner {
   /** Fetches a pod's consent log. The log is empty if the pod does not exist or no host responds. */
   async consentOf(number: number, onSilence = (): void => undefined): Promise<ConsentLog> {
     try {
-      return (await this.say(number, {})).book;
+      return (await this.say(number, {})).consentLog;
     } catch (error) {
       if (!(error instanceof GatewayRefused)) throw error;
       if (error.retryable || !error.definite) onSilence();
@@ -364,10 +366,12 @@ export class PodOwner {
       await this.say(number, {}, this.id, acknowledgeReceipts(this.ids, taken, receipts));
   }
 
+  /** @internal */
   toJson<T>(shape: Shape<T>, value: unknown): unknown {
     return toJson(shape as Shape, value, (peer) => this.ids.idOf(peer));
   }
 
+  /** @internal */
   fromJson<T>(shape: Shape<T>, json: unknown, place: string): T {
     return fromJson(shape, json, this.ids, place);
   }

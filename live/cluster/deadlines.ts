@@ -55,7 +55,7 @@ export function listDeadlines(node: Node, board: Board, self: Peer | null): Expi
     }
   }
   const members = new Set(board.members.map(({ grant }) => grant.subject));
-  const vouches = [node.config, ...(node.index?.book?.speakers.values() ?? [])]
+  const vouches = [node.config, ...(node.index?.trustLog?.speakers.values() ?? [])]
     .flatMap((issued) => issued.vouches)
     .filter(({ voucher, subject }) => members.has(voucher) && members.has(subject));
   return [

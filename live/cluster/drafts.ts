@@ -67,9 +67,9 @@ export async function receiveDraft(replica: BoardReplica, draft: Draft): Promise
   const held = board.drafts.get(draftHash(terms, board.ids))!;
   if (held.endorsements.length < countNeeded(terms, board.authority)) return null;
   const { charter, entry } = signedDocumentOf(held);
-  const outsider = charter?.tellers.find(
-    ({ teller: validator }) => validCertificateOf(board, validator) === null,
-  )?.teller;
+  const outsider = charter?.validators.find(
+    ({ validator }) => validCertificateOf(board, validator) === null,
+  )?.validator;
   if (outsider !== undefined)
     return because(
       'validator-unadmitted',
@@ -89,7 +89,7 @@ function findError({ board, live }: BoardReplica, terms: DraftTerms): Reason | n
   const error = findDraftError(live.driver.node, board.wallUs, terms);
   if (error !== null || !terms.charter?.council) return error;
   const { cluster, operators } = board.authority;
-  const { operator, teller: validator } = foundingSeatOf(terms.charter, cluster)!;
+  const { operator, validator } = foundingSeatOf(terms.charter, cluster)!;
   return operators.includes(operator) && board.grants.has(validator) ? null : because('council-seat-foreign');
 }
 
@@ -101,7 +101,7 @@ export function submitCouncilCharter({ board, live, console }: BoardReplica): vo
   for (const draft of board.drafts.values()) {
     const charter = councilCharterOf(draft.terms, board.authority.cluster);
     if (
-      charter?.tellers.length !== draft.endorsements.length ||
+      charter?.validators.length !== draft.endorsements.length ||
       nameOf(board.ids, 'charter', charter) !== joined.charter
     )
       continue;

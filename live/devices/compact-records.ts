@@ -20,10 +20,11 @@ export class RecordCompactor {
 
   /** Returns an equal record. Objects are rebuilt as literals, which are smaller than those that the decoder grows. */
   compact(record: DiskRecord): DiskRecord {
-    if (record.podLaw !== null) return recordOf({ podLaw: this.compactMetadata(record.podLaw) });
+    if (record.podMetadata !== null)
+      return recordOf({ podMetadata: this.compactMetadata(record.podMetadata) });
     if (record.pod === null) return record;
     const { pod, copy, policy = null } = record.pod;
-    const known = this.find(metadataKey(pod))?.podLaw;
+    const known = this.find(metadataKey(pod))?.podMetadata;
     const isSamePolicy = policy !== null && known?.policy?.signature === policy.signature;
     return recordOf({
       pod: {
@@ -40,12 +41,12 @@ export class RecordCompactor {
     });
   }
 
-  private compactMetadata({ pod, policy, deletion, book: consentLog }: PodMetadata): PodMetadata {
+  private compactMetadata({ pod, policy, deletion, consentLog }: PodMetadata): PodMetadata {
     return {
       pod,
       policy: policy && this.compactPolicy(policy),
       deletion,
-      book: isEmptyLog(consentLog) ? NO_CONSENT_LOG : consentLog,
+      consentLog: isEmptyLog(consentLog) ? NO_CONSENT_LOG : consentLog,
     };
   }
 

@@ -208,7 +208,7 @@ export class Disk implements Device {
     if (log.loss !== null) {
       noteLoss(this.folder, LOG_PARTS, log.loss);
       // A host that believes it is alone would not wait for the others, whose addition may be among the lost records.
-      const known = log.records.get(KNOWN_HOSTS_KEY)?.record.circle;
+      const known = log.records.get(KNOWN_HOSTS_KEY)?.record.knownHosts;
       const isAlone = (known?.majority ? hostsIn(known.majority.set) : known?.hosts)?.length === 1;
       withReserve(this.folder, () => log.forgetStale(isAlone ? [KNOWN_HOSTS_KEY] : []));
     } else if (log.isPutBack) withReserve(this.folder, () => log.forgetStale());
@@ -233,7 +233,9 @@ export class Disk implements Device {
 
   /** A deletion certificate covers every copy (R6.2-2), so a deletion also erases the files that were kept for a damaged log. */
   private eraseDeleted(writes: readonly Pick<DiskWrite, 'record'>[]): void {
-    const pods = writes.flatMap(({ record }) => (record?.podLaw?.deletion ? [record.podLaw.pod] : []));
+    const pods = writes.flatMap(({ record }) =>
+      record?.podMetadata?.deletion ? [record.podMetadata.pod] : [],
+    );
     if (pods.length === 0 || !this.keepsStrays) return;
     this.files.sweep((names) => {
       const strays = this.pods!.findStrays(names);

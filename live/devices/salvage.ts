@@ -106,7 +106,7 @@ function assessPods(
     record?.pod && key === podKey(record.pod.pod) ? record.pod.pod : [],
   );
   return [...new Set([...replicas, ...files.keys()])].flatMap((pod) => {
-    const { policy, deletion } = records.get(metadataKey(pod))?.podLaw ?? {};
+    const { policy, deletion } = records.get(metadataKey(pod))?.podMetadata ?? {};
     if (deletion) return [];
     const replica = records.get(podKey(pod)) ?? null;
     const refs = refsOf(replica);

@@ -69,8 +69,11 @@ export class LogSnapshot {
     const encoder = new Encoder(this.ids);
     const found = new Map<string, Buffer>();
     for (const { record } of this.log.records.values())
-      if (record.podLaw?.deletion)
-        found.set(record.podLaw.pod, Buffer.from(encoder.document(tombstoneShape, record.podLaw.deletion)));
+      if (record.podMetadata?.deletion)
+        found.set(
+          record.podMetadata.pod,
+          Buffer.from(encoder.document(tombstoneShape, record.podMetadata.deletion)),
+        );
     return found;
   }
 
@@ -81,7 +84,7 @@ export class LogSnapshot {
       if (this.metadataOf(pod)?.deletion) continue;
       const deletion = decodeDocument(encoded, tombstoneShape, this.ids);
       if (deletion === null) throw new BackupError('the key file has an invalid tombstone; use another copy');
-      const record = recordOf({ podLaw: { pod, policy: null, deletion, book: NO_CONSENT_LOG } });
+      const record = recordOf({ podMetadata: { pod, policy: null, deletion, consentLog: NO_CONSENT_LOG } });
       lines += this.log.lineOf([{ key: metadataKey(pod), record }]);
     }
     return { at: this.log.intactBytes, lines };
@@ -109,7 +112,7 @@ export class LogSnapshot {
       const name = policy ? { owner: this.ids.idOf(policy.terms.owner), number: policy.terms.number } : null;
       return { pod, name, keyIds, state };
     });
-    const known = records.get(KNOWN_HOSTS_KEY)?.record.circle;
+    const known = records.get(KNOWN_HOSTS_KEY)?.record.knownHosts;
     // Stored formats 1 to 5 have no set of counted hosts.
     const listed = known?.hosts.filter((host) => known.removals?.retired.includes(host) !== true) ?? [];
     const hosts = hostsIn(known?.majority?.set ?? null).length || listed.length;
@@ -117,7 +120,7 @@ export class LogSnapshot {
   }
 
   private metadataOf(pod: string) {
-    return this.log.records.get(metadataKey(pod))?.record.podLaw;
+    return this.log.records.get(metadataKey(pod))?.record.podMetadata;
   }
 }
 

@@ -105,7 +105,7 @@ function throughBoard(console: NodeConsole, replica: BoardReplica): NodeConsole 
     ask: (kind, body, hear) => {
       if (kind === LEAVE) {
         const refuse = (error: Error): boolean =>
-          hear(payloadOf(REFUSED, { code: NOT_READY, detail: error.message, retryAfterUs: 0, struck: [] }));
+          hear(payloadOf(REFUSED, { code: NOT_READY, detail: error.message, retryAfterUs: 0, rejected: [] }));
         return void replica
           .leave(false, 'unmoved-model')
           .then((departure) => hear(payloadOf(LEFT, departure)), refuse);

@@ -53,7 +53,7 @@ const BUSY: Refused = {
   code: OVERLOADED,
   retryAfterUs: 1_000_000,
   detail: 'this gateway has too many open requests; retry later',
-  struck: [],
+  rejected: [],
 };
 const GATEWAY_PATHS = /^\/v1\/(ask|agents|keys|messages|pods|ledger|account|bill|receipts|vouchers)(\/|$)/;
 const PHASES = ['down', 'loading', 'storing', 'signing', 'ready'] as const;

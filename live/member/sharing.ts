@@ -62,7 +62,7 @@ export async function showReaders(owner: PodOwner, number: number): Promise<Chil
 export function showSharing(owner: PodOwner, pod: RecordedPod, ban: string | null): Child {
   const { number } = pod;
   const consents = loaded(async (reload) => {
-    const { book: consentLog } = await owner.say(number, {});
+    const { consentLog } = await owner.say(number, {});
     const isInForce = ({ terms }: Pattern): boolean =>
       terms.untilWallUs > owner.nowMs() * 1_000 &&
       [0, terms.number].includes(lastRevocation(consentLog)) &&
@@ -88,7 +88,7 @@ export function showSharing(owner: PodOwner, pod: RecordedPod, ban: string | nul
       )
     )
       return;
-    const { book: consentLog } = await owner.say(number, {});
+    const { consentLog } = await owner.say(number, {});
     const pattern = owner.consentTo(
       number,
       id,

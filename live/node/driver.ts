@@ -201,5 +201,7 @@ export class Driver {
  * mutates them. A copy would keep every pod in memory twice.
  */
 function isPageOfPods({ kind, body }: Envelope): boolean {
-  return kind === LOADED && body.entries.every(({ record }) => record.pod !== null || record.podLaw !== null);
+  return (
+    kind === LOADED && body.entries.every(({ record }) => record.pod !== null || record.podMetadata !== null)
+  );
 }

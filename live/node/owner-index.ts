@@ -20,7 +20,7 @@ export function listOwnedPods(pods: PodHost, owner: Peer, from: number, most: nu
 }
 
 /** The entry must have a policy or a tombstone. */
-export function podNameOf({ law: metadata }: PodEntry): { readonly owner: Peer; readonly number: number } {
+export function podNameOf({ metadata }: PodEntry): { readonly owner: Peer; readonly number: number } {
   return metadata.policy?.terms ?? metadata.deletion!;
 }
 
@@ -35,7 +35,7 @@ function updateIndex(pods: PodHost): OwnerIndex {
     insertSorted(owned, added, (left, right) => podNameOf(left).number - podNameOf(right).number);
     index.byOwner.set(owner, owned);
   }
-  index.seen = pods.lawSeq;
+  index.seen = pods.metadataSeq;
   indexes.set(pods, index);
   return index;
 }

@@ -133,7 +133,7 @@ export function countReplicasNow(
     counts.bytes += bytesOf(entry.copy);
     if (!isDeletedOrExpired(entry, now)) countReplica(survey, entry);
     // Only the host that coordinates a deletion tracks its confirmations.
-    if (entry.law.deletion === null || entry.isCertified) continue;
+    if (entry.metadata.deletion === null || entry.isCertified) continue;
     const gone =
       entry.confirmed.length > 0 || deleting.has(entry.pod) ? missingOf(pods, entry, node.self) : [];
     if (gone.length > 0) counts.deleting++;

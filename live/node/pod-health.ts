@@ -27,12 +27,18 @@ export function podHealthOf(node: Node, names: ReadonlyMap<string, string>, now:
   const { pods } = node;
   if (pods === null) return null;
   const counts = countReplicasNow(node, pods, names, now);
-  const hosts = pods.circle.filter((peer) => peer !== node.self && !isRemovedHost(node, peer));
+  const hosts = pods.knownHosts.filter((peer) => peer !== node.self && !isRemovedHost(node, peer));
   const live = hosts.filter((peer) => isResponsive(node, pods, now, peer));
   const isUnread = (peer: Peer): boolean => {
-    const { hasTold = false, inventorySeq = null, inventorySeen = 0 } = pods.peerHosts.get(peer) ?? {};
+    const {
+      hasReported: hasReported = false,
+      inventorySeq = null,
+      inventorySeen = 0,
+    } = pods.peerHosts.get(peer) ?? {};
     // Recent writes keep the last page open.
-    return !hasTold || (inventorySeq ?? 0) > (inventorySeen === 0 ? 0 : inventorySeen + MAX_INVENTORY_PAGE);
+    return (
+      !hasReported || (inventorySeq ?? 0) > (inventorySeen === 0 ? 0 : inventorySeen + MAX_INVENTORY_PAGE)
+    );
   };
   const absent = isMajority(node, pods, live) ? [] : hosts.filter((peer) => !live.includes(peer));
   return {

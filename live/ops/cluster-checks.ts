@@ -117,13 +117,13 @@ export function* checkCouncil(view: ClusterView, { electorate, charter }: Chain)
   const open = peerings.filter(({ state }) => state === 'up' || state === 'unknown');
   const sessions = members.flatMap(({ report }) => report?.sessions ?? []);
   const mayBeReached = (seat: Seat): boolean => {
-    if (seat.place === own) return members.some((one) => one.peer === seat.teller && isUp(one));
+    if (seat.place === own) return members.some((one) => one.peer === seat.validator && isUp(one));
     // Without a peering in force, other seats may forward the council's documents.
     if (
       !peerings.some(({ name, state }) => name === seat.place && state !== 'expired' && state !== 'suspended')
     )
       return open.some(({ name }) => electorate.some(({ place }) => place === name));
-    const direct = sessions.filter(({ id }) => id === node.pure.idOf(seat.teller));
+    const direct = sessions.filter(({ id }) => id === node.pure.idOf(seat.validator));
     return (
       open.some(({ name }) => name === seat.place) &&
       (direct.length === 0 || direct.some(({ isLive }) => isLive))

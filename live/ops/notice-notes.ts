@@ -53,7 +53,7 @@ function listNotices(node: Node, now: Now): Measure<'notice'>[] {
 
 function countRemaining({ entries }: PodHost, { subscriber, pod }: Measure<'notice'>): number {
   let count = 0;
-  for (const { law: metadata } of entries.values()) {
+  for (const { metadata } of entries.values()) {
     const terms = metadata.policy?.terms;
     if (terms?.owner === subscriber && metadata.deletion === null && (pod === null || pod === terms.number))
       count++;

@@ -129,7 +129,7 @@ export class ServiceCheck {
       this.refusals.set(model, { cluster: provider, reason: null, untilMs });
     if (minTrust !== MEMBER_TRUST) return;
     if (code === OK) this.refusals.delete(model);
-    const abroad = refused?.struck.find(({ cluster }) => cluster !== manifest.cluster);
+    const abroad = refused?.rejected.find(({ cluster }) => cluster !== manifest.cluster);
     if (abroad === undefined || !LASTING_REFUSALS.includes(code)) return;
     if (regions.join() !== (this.readSettings().defaultRegions ?? [manifest.region]).join()) return;
     const reason = explain(because(REJECTION_CODES[abroad.reason]!));

@@ -139,8 +139,8 @@ export function summariseRecords(live: LiveNode): NonNullable<ServiceReport['rec
 function reportPods(live: LiveNode, pods: PodHost, now: Now): ServiceReport['pods'] {
   const { node } = live.driver;
   const admitted = listAdmittedHosts(live);
-  const alive = pods.circle.filter((peer) => isAlive(node, peer));
-  const isStarting = majoritiesOf(node, now) === null && alive.length === pods.circle.length;
+  const alive = pods.knownHosts.filter((peer) => isAlive(node, peer));
+  const isStarting = majoritiesOf(node, now) === null && alive.length === pods.knownHosts.length;
   return {
     ...countShortfall(node, pods, admitted, now),
     unrepairable: countReplicas(node, live.names, now).unrepairable,

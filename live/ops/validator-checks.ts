@@ -72,7 +72,7 @@ function sortValidators({
   archive,
 }: LogView): Record<'running' | 'recovering' | 'down', MemberView[]> {
   const validators = members.filter(({ peer }) =>
-    archive.chain.electorate.some(({ teller: validator }) => validator === peer),
+    archive.chain.electorate.some(({ validator }) => validator === peer),
   );
   return {
     running: validators.filter(isUp),
@@ -93,7 +93,7 @@ function adviseSignature(view: LogView): string | null {
 function adviseDraft(view: LogView, folder: string): string {
   const { chain } = view.archive;
   const quorum = quorumOfChain(chain);
-  const kept = chain.electorate.filter(({ teller: validator }) => findRunning(view, validator) !== undefined);
+  const kept = chain.electorate.filter(({ validator }) => findRunning(view, validator) !== undefined);
   const moved = chain.electorate
     .filter((seat) => !kept.includes(seat))
     .slice(0, Math.max(0, quorum - kept.length));
@@ -103,7 +103,7 @@ function adviseDraft(view: LogView, folder: string): string {
   // The command itself adds the operators whose validators are running.
   const request =
     moved.length === 0
-      ? askToRecover(view, kept[0].operator, findRunning(view, kept[0].teller)!)
+      ? askToRecover(view, kept[0].operator, findRunning(view, kept[0].validator)!)
       : askToRecover(view, moved[0].operator, free[0]);
   const options = moved.slice(1).map(({ operator }, i) => {
     const nameOrNumber = view.labelOf(operator).replace(/^operator (?=\d+$)/, '');

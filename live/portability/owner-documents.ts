@@ -123,7 +123,8 @@ function ofConsentRequest(
   log: ConsentLog,
   ids: LiveIds,
 ): ConsentedReader[] {
-  if (understood?.said !== UNDERSTOOD || decided?.said !== EXECUTE || terms.use !== READING_USE) return [];
+  if (understood?.decision !== UNDERSTOOD || decided?.decision !== EXECUTE || terms.use !== READING_USE)
+    return [];
   const isRevoked = lastRevocation(log) >= decided.version;
   if (isRevoked || isWithdrawn(log, proposedHash(ids, terms), decided.wallUs)) return [];
   const untilWallUs = Math.min(terms.untilWallUs, decided.untilWallUs, decided.wallUs + MAX_CONSENT_US);

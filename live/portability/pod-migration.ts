@@ -56,7 +56,7 @@ export async function exportPod(
   }
   const found = await owner.open(number, { which: options.version ? 'all' : 'last' });
   if (found.mayBeStale) (options.onStale ?? refuseStale)();
-  const { book: consentLog, receipts } = await owner.say(number, {});
+  const { consentLog, receipts } = await owner.say(number, {});
   const given = { ...EMPTY_CONSENT_LOG, patterns: [...(options.patterns ?? [])] };
   const consent = mergeLogs(owner.ids, owner.peer, consentLog, given);
   const version = chooseVersion(found, options.version ?? '');

@@ -96,7 +96,7 @@ export class PodTakeout {
     transfer: TransferOptions,
   ): Promise<FileOutcome> {
     const { owner } = this;
-    const { book: consentLog, receipts } = await owner.say(entry.number, {});
+    const { consentLog, receipts } = await owner.say(entry.number, {});
     entry.consent = owner.toJson(consentLogShape, consentLog);
     const all = [...this.log.read(entry.number), ...receipts].map((one) => owner.toJson(receiptShape, one));
     entry.receipts = [...new Map(all.map((one) => [JSON.stringify(one), one])).values()];

@@ -38,7 +38,7 @@ export class NodeReports {
         stage: STAGES[noted.stage]!,
         about: noted.chosen === envelope.from ? null : nameOf(live, noted.chosen),
         refusal: refusalOf(noted),
-        struck: noted.struck.map(({ peer, cluster, reason }) => ({
+        struck: noted.rejected.map(({ peer, cluster, reason }) => ({
           node: nameOf(live, peer),
           cluster,
           reason: REJECTION_REASONS[reason]!,

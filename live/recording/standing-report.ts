@@ -58,7 +58,7 @@ export function standingOf({ driver, ids }: LiveNode): StandingReport | null {
   const now = driver.readClocks();
   const { config, index } = node;
   const vouchers = new Map<Peer, Set<string>>();
-  for (const { vouches } of index?.book?.speakers.values() ?? [])
+  for (const { vouches } of index?.trustLog?.speakers.values() ?? [])
     for (const { subject, voucher } of vouches.filter((one) => isInForce(one, now.wallUs)))
       vouchers.set(subject, (vouchers.get(subject) ?? new Set<string>()).add(ids.idOf(voucher)));
   const auditOf = (peer: Peer): Pick<ReportedTrust, 'audit'> => {

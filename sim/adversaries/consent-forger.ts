@@ -130,7 +130,7 @@ export class ConsentForger implements MaliciousBehaviour {
     const terms = {
       by,
       version: 9,
-      said: EXECUTE,
+      decision: EXECUTE,
       authorisation,
       detail: '',
       untilWallUs,

@@ -18,7 +18,7 @@ type Fields = Partial<Omit<Change, 'what'>>;
 function listInvalidFields(node: Peer): Partial<Record<ChangeName, readonly Fields[]>> {
   const notSwitch = [{ name: UNKNOWN, value: 2 }];
   return {
-    'admit-operator': [{ subject: node }, { subject: node, teller: node }],
+    'admit-operator': [{ subject: node }, { subject: node, validator: node }],
     'remove-operator': [{ subject: node }],
     threshold: [{ value: 0 }, { value: HUGE }],
     parameter: [{ name: 'retries', value: HUGE }, { name: 'constructor' }],
@@ -37,8 +37,8 @@ function listInvalidFields(node: Peer): Partial<Record<ChangeName, readonly Fiel
     join: [{ name: `region eu@${UNKNOWN}`, value: 2 }, ...notSwitch],
     limit: [{ name: 'retries.most', value: HUGE }, { name: 'retries' }, { name: `${UNKNOWN}.least` }],
     node: [{ subject: node, value: 2 }],
-    stand: [{ subject: node }, { subject: node, teller: node }],
-    seat: [{ subject: node }, { name: 'eu.1@0', subject: node, teller: node }],
+    stand: [{ subject: node }, { subject: node, validator: node }],
+    seat: [{ subject: node }, { name: 'eu.1@0', subject: node, validator: node }],
     recall: [{ name: 'eu.99' }],
     election: [
       { name: 'method' },
@@ -70,7 +70,7 @@ export function makeInvalidDecision(
   scene: AdversaryContext,
   choices: RandomChoices,
 ): GovernanceDocument {
-  const { operator, teller: validator } = pick(choices, chain.charter.tellers);
+  const { operator, validator } = pick(choices, chain.charter.validators);
   const { proposal, id } = chain;
   const { wallUs, self } = scene;
   const sign = (
@@ -86,12 +86,12 @@ export function makeInvalidDecision(
     () => sign('comment', { proposal, operator, wallUs, text: ' ' }),
     () => sign('comment', { proposal, operator, wallUs: wallUs + HOUR_US, text: 'postdated' }),
     () => sign('comment', { proposal: UNKNOWN, operator, wallUs, text: 'about nothing' }),
-    () => sign('appointment', { chain: id, operator, teller: validator, boot: 1, version: 0 }),
+    () => sign('appointment', { chain: id, operator, validator, boot: 1, version: 0 }),
     () => sign('resolution', { chain: id, height: HUGE, entry: UNKNOWN, operator }),
     // The thief's node signs these with its own key, although it is no operator.
     () => sign('ballot', { proposal, operator: self, choice: [1] }, self),
     () => sign('delegation', { chain: id, operator: self, to: operator, version: 1 }, self),
-    () => sign('appointment', { chain: id, operator: self, teller: self, boot: 1, version: 1 }, self),
+    () => sign('appointment', { chain: id, operator: self, validator: self, boot: 1, version: 1 }, self),
     () => sign('resolution', { chain: id, height: 1, entry: UNKNOWN, operator: self }, self),
     () => sign('comment', { proposal, operator: self, wallUs, text: 'from a stranger' }, self),
   ])();
@@ -109,7 +109,7 @@ function makeInvalidProposal(
     name: '',
     value: null,
     subject: null,
-    teller: null,
+    validator: null,
     ...pick(choices, [{}, ...(listInvalidFields(scene.self)[CHANGES[what]] ?? [])]),
   });
   const anyChange = (): Change => makeChange(choices.draw(CHANGES.length - 1));
@@ -128,14 +128,14 @@ export function makeInvalidCharter(scene: AdversaryContext, choices: RandomChoic
   const { genesis, pure, wallUs, self, neighbours } = scene;
   const validators = genesis.operators.map((operator, i) => ({
     operator,
-    teller: neighbours[i] ?? self,
+    validator: neighbours[i] ?? self,
     boot: 1,
   }));
   const [track] = CLUSTER_TRACKS;
   const flaw = pick<Partial<Charter>>(choices, [
     { genesis: UNKNOWN },
-    { tellers: [] },
-    { tellers: [...validators, validators[0]] },
+    { validators: [] },
+    { validators: [...validators, validators[0]] },
     { tracks: [] },
     { tracks: [track, track] },
     { tracks: [{ ...track, name: '' }] },
@@ -147,7 +147,7 @@ export function makeInvalidCharter(scene: AdversaryContext, choices: RandomChoic
     scope: 'cluster',
     genesis: genesisHash(pure, genesis),
     wallUs,
-    tellers: validators,
+    validators,
     tracks: [track],
     council: null,
   };

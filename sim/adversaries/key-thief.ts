@@ -56,7 +56,7 @@ export class KeyThief implements MaliciousBehaviour {
     if (kind !== GOVERNANCE_GOSSIP) return;
     for (const { charter, proposal } of body.documents) {
       // A forger may have emptied one of a charter's lists.
-      if (charter?.tellers.length === 0 || charter?.tracks.length === 0) continue;
+      if (charter?.validators.length === 0 || charter?.tracks.length === 0) continue;
       const id = charter === null ? proposal?.chain : nameOf(pure, 'charter', charter);
       const known = this.chains.find((chain) => chain.id === id);
       if (charter !== null && known === undefined) this.chains.push({ id: id!, charter, proposal: '' });

@@ -31,14 +31,14 @@ export class NonDeletingHost implements MaliciousBehaviour {
   onIncoming(envelope: Envelope, scene: AdversaryContext): boolean {
     switch (envelope.kind) {
       case kinds.POD_METADATA: {
-        const { law: metadata, seq } = envelope.body;
+        const { metadata, seq } = envelope.body;
         if (!this.keeps(metadata, scene)) return true;
         const confirmed = {
           pod: metadata.pod,
           version: 0,
           isDeleted: true,
           seq,
-          circle: [],
+          knownHosts: [],
           inUseUs: 0,
           majority: this.report,
         };
@@ -47,14 +47,15 @@ export class NonDeletingHost implements MaliciousBehaviour {
       }
       case kinds.LEASED: {
         const leased = envelope.body;
-        const metadata = leased.laws.filter((metadata) => !this.keeps(metadata, scene));
-        if (metadata.length < leased.laws.length)
-          envelope.body = { ...leased, laws: metadata } satisfies Leased;
+        const metadata = leased.metadata.filter((metadata) => !this.keeps(metadata, scene));
+        if (metadata.length < leased.metadata.length)
+          envelope.body = { ...leased, metadata } satisfies Leased;
         return true;
       }
       case kinds.POD_KEPT: {
         const kept = envelope.body;
-        if (kept.law !== null && this.keeps(kept.law, scene)) envelope.body = { ...kept, law: null };
+        if (kept.metadata !== null && this.keeps(kept.metadata, scene))
+          envelope.body = { ...kept, metadata: null };
         return true;
       }
       case kinds.POD_DELETE: {
@@ -81,7 +82,7 @@ export class NonDeletingHost implements MaliciousBehaviour {
   private admits(pod: string, envelope: Envelope, scene: AdversaryContext): boolean {
     if (!this.kept.has(pod)) return true;
     const detail = because('pod-deleted');
-    answer(scene, envelope, kinds.REFUSED, { code: NO_ELIGIBLE_NODE, retryAfterUs: 0, detail, struck: [] });
+    answer(scene, envelope, kinds.REFUSED, { code: NO_ELIGIBLE_NODE, retryAfterUs: 0, detail, rejected: [] });
     return false;
   }
 

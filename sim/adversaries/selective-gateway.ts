@@ -21,7 +21,7 @@ export class SelectiveGateway implements MaliciousBehaviour {
     if (kind !== ASK || !scene.isInShare(asker, n)) return true;
     scene.touch();
     if (scene.draw(asker, n, HOW) < 0x80000000) {
-      const body: Refused = { code: NO_CAPABLE_NODE, retryAfterUs: 0, detail: '', struck: [] };
+      const body: Refused = { code: NO_CAPABLE_NODE, retryAfterUs: 0, detail: '', rejected: [] };
       scene.send({ kind: REFUSED, from: scene.self, to: from, origin, originBoot, n, attempt, body });
     }
     return false;

@@ -4,7 +4,7 @@ import type { World } from '../world/world.ts';
 export const PHASES = ['before', 'during', 'between', 'after'] as const;
 export type Phase = (typeof PHASES)[number];
 
-/** Returns the phase of a past time, given the faults so far. A flapping fault counts as one span, and a crash lasts until the restart. */
+/** @internal Returns the phase of a past time, given the faults so far. A flapping fault counts as one span, and a crash lasts until the restart. */
 export function phaseAt({ faults }: World, timeUs: number): Phase {
   let hasEarlier = false;
   let hasLater = false;

@@ -12,7 +12,7 @@ export interface BeyondModel {
   readonly losses: readonly (Violation & { readonly invariant: string })[];
 }
 
-/** Returns undefined if the run stayed within the model. */
+/** @internal Returns undefined if the run stayed within the model. */
 export function findBeyondModel(
   { faultModel }: World,
   invariants: readonly Invariant[],

@@ -96,11 +96,15 @@ const IS_CONTENT = Uint8Array.from(KINDS, (entry, kind) =>
  * simulated second. `Simulation` does both for you.
  */
 export class Checker implements Watcher {
+  /** @internal */
   readonly invariants: readonly Invariant[];
+  /** @internal */
   readonly lineage = new Lineage();
+  /** @internal */
   readonly accuracy = new DetectorAccuracy();
+  /** @internal */
   readonly coverage = new Coverage();
-  /** Counted only in runs with a recovery phase. */
+  /** @internal Counted only in runs with a recovery phase. */
   readonly progress: ProgressSeconds = { all: 0, settled: 0, recovering: 0 };
   private readonly disks = new DiskTraffic();
   private readonly faultless: RecoveryWatch;
@@ -184,7 +188,7 @@ export class Checker implements Watcher {
     this.faultless.onTick(world);
   }
 
-  /** Discards the state of the requests that the world has released. */
+  /** @internal Discards the state of the requests that the world has released. */
   onReleased({ users, machines }: World): void {
     this.lineage.release(users.log.released);
     for (const one of this.invariants) one.onReleased?.(users.log.released, machines.length);

@@ -64,7 +64,7 @@ export class Coverage {
   readonly marks = new Set<Mark>();
   private readonly seen = new Set<number>();
 
-  onNoted({ note, struck: rejected }: kinds.Noted): void {
+  onNoted({ note, rejected }: kinds.Noted): void {
     this.add('event', note);
     const table =
       note === kinds.NOTE_POD_PLACED
@@ -77,7 +77,7 @@ export class Coverage {
     if (table !== null) for (const { reason } of rejected) this.add(table, reason);
   }
 
-  onRefused({ code, struck: rejected }: kinds.Refused): void {
+  onRefused({ code, rejected }: kinds.Refused): void {
     this.add('refused', code);
     for (const { reason } of rejected) this.add('passed over', reason);
   }

@@ -28,7 +28,7 @@ export interface LifelineReport {
   readonly othersRefused: number;
 }
 
-/** Returns the requests made while the user's answered and pending requests that day were below the free allowance. */
+/** @internal Returns the requests made while the user's answered and pending requests that day were below the free allowance. */
 export function findLifelines(
   { users, payers, scenario }: World,
   { cluster, billing, speaker }: Treasurer,

@@ -109,7 +109,7 @@ export function reportMoney(world: World): MoneyReport[] {
   return world.treasurers.list.flatMap((treasurer) => reportMonths(world, treasurer));
 }
 
-/** Returns the tariffs that were in force during the run, in time order for each cluster. */
+/** @internal Returns the tariffs that were in force during the run, in time order for each cluster. */
 export function reportTariffs({ treasurers, payers, scenario, nowUs }: World): TariffReport[] {
   return treasurers.list.flatMap(({ cluster, speaker }) =>
     payers.tariffsOf(cluster, speaker).flatMap(({ fromWallUs, tariff }) => {

@@ -77,22 +77,13 @@ function listPodWork(
   if (pods === null) return;
   if (pods.works.deadlines.nextUs < monoUs)
     add(`has not expired pod operation ${pods.works.first()!.key}`, LATE_US);
-  if (pods.circleStoring !== 0)
-    add(`is still writing its pod host list to disk (STORE ${pods.circleStoring})`, DEVICE_US);
+  if (pods.knownHostsWrite !== 0)
+    add(`is still writing its pod host list to disk (STORE ${pods.knownHostsWrite})`, DEVICE_US);
   for (const n of pods.keyAsks.keys()) add(`is still waiting for key request ${n}`, DEVICE_US);
   const repairUs = parameters.podRepairUs + LATE_US;
   for (const entry of pods.entries.values()) {
     const pod = `pod ${names.pod(entry.pod)}`;
-    const {
-      storing,
-      minting,
-      destroying,
-      queued,
-      lawSeq: metadataSeq,
-      storedLawSeq: storedMetadataSeq,
-      wanted,
-      copy,
-    } = entry;
+    const { storing, minting, destroying, queued, metadataSeq, storedMetadataSeq, wanted, copy } = entry;
     const isUnsaved = queued.length > 0 || metadataSeq !== storedMetadataSeq || wanted !== copy;
     if (storing !== 0) add(`is still writing ${pod} to disk (STORE ${storing})`, DEVICE_US);
     else if (isUnsaved) add(`has unsaved changes to ${pod}`, repairUs);

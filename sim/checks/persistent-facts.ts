@@ -84,18 +84,8 @@ function addMoney(facts: Facts, { features }: Node): void {
 
 function addPods(facts: Facts, { pods, pure }: Node): void {
   for (const entry of pods?.entries.values() ?? []) {
-    const {
-      pod,
-      law: metadata,
-      copy,
-      print,
-      wanted,
-      storing,
-      queued,
-      lawSeq: metadataSeq,
-      storedLawSeq: storedMetadataSeq,
-      counted,
-    } = entry;
+    const { pod, metadata, copy, print, wanted, storing, queued, metadataSeq, storedMetadataSeq, counted } =
+      entry;
     const isSaved =
       storing === 0 && queued.length === 0 && wanted === copy && metadataSeq === storedMetadataSeq;
     facts.set(`the metadata of pod ${pod}`, isSaved ? hashDocument(pure, podMetadataShape, metadata) : null);

@@ -131,19 +131,22 @@ function mayHaveAmnesia(world: World, scope: Scope, machine: Machine): boolean {
 }
 
 /** Returns true if the node became a validator before it first stored the log. To the node, this looks like data loss. */
-function wasAppointedEarlier({ node }: Machine, { archive, closing, sinceBoot }: Governance): boolean {
+function wasAppointedEarlier(
+  { node }: Machine,
+  { archive, consensus: closing, sinceBoot }: Governance,
+): boolean {
   const seats = archive.chain.electorate;
   const isBefore = (boot: number): boolean => sinceBoot === null || boot < sinceBoot;
   return (
     closing?.isWhole === false &&
-    seats.some(({ teller: validator, boot }) => validator === node.self && isBefore(boot))
+    seats.some(({ validator, boot }) => validator === node.self && isBefore(boot))
   );
 }
 
 /** Returns true if the nodes in `own` form a quorum of the validator set known to the node `ahead`. */
 function hasValidatorQuorum(world: World, scope: Scope, ahead: Machine, own: readonly Machine[]): boolean {
   const { electorate } = decisionsOf(ahead, scope)?.archive.chain ?? { electorate: [] };
-  const there = flatMap(electorate, ({ teller: validatorNode }) => {
+  const there = flatMap(electorate, ({ validator: validatorNode }) => {
     const validator = worldPeerOf(world, ahead, validatorNode);
     return own.find(({ peer }) => peer === validator) ?? [];
   }).filter((machine) => !isSwamped(machine));

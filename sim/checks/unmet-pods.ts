@@ -237,7 +237,7 @@ export function divergentMetadata(world: World, machines: readonly Machine[]): s
     );
     return compareHosts(hosts, pod, policiesOn, (known, own) => {
       // A restored host may have only a pod's key, and an empty record for it.
-      const empty = { ...known, policy: null, deletion: null, book: NO_CONSENT_LOG };
+      const empty = { ...known, policy: null, deletion: null, consentLog: NO_CONSENT_LOG };
       const lost = findLostFromPolicies(world, known, own ?? empty, latestWallUs);
       return lost && own === null ? 'the metadata' : lost;
     });
@@ -310,7 +310,9 @@ export function unconfirmedWithdrawals(world: World, machines: readonly Machine[
       gatewaysOf(world, pod, machines).length === gateways &&
       hosts.every((host) => isAvailableHost(world, host, machines)) &&
       hosts.some((host) => copyOn(host, pod.id) !== null) &&
-      hosts.every((host) => (policiesOn(host, pod.id)?.book.withdrawals.length ?? 0) < MAX_OPEN_WITHDRAWALS);
+      hosts.every(
+        (host) => (policiesOn(host, pod.id)?.consentLog.withdrawals.length ?? 0) < MAX_OPEN_WITHDRAWALS,
+      );
     return isDue ? [`the withdrawal of consent ${index + 1} for pod ${pod.name} has not been confirmed`] : [];
   });
 }

@@ -27,8 +27,8 @@ export function missingTestimony(world: World, machines: readonly Machine[]): st
 /** Returns the testimony that an index node has from a peer, or null if its table is full. */
 function testimonyOf(world: World, machine: Machine, speaker: number) {
   const { index, config } = machine.node;
-  const spoken = index!.book?.speakers.get(ownPeerOf(world, machine, speaker));
-  const isFull = (index!.book?.speakers.size ?? 0) >= config.parameters.maxSpeakers;
+  const spoken = index!.trustLog?.speakers.get(ownPeerOf(world, machine, speaker));
+  const isFull = (index!.trustLog?.speakers.size ?? 0) >= config.parameters.maxSpeakers;
   return spoken ?? (isFull ? null : { vouches: [], audits: [] });
 }
 
@@ -60,7 +60,7 @@ function missingFromTwin(world: World, machine: Machine, twin: Machine): string[
       lines.push(lacks('the evidence against', peer));
   }
   const { wallUs } = world.stepper.clockOf(machine);
-  for (const [speaker, { attestations, vouches }] of index.book?.speakers ?? []) {
+  for (const [speaker, { attestations, vouches }] of index.trustLog?.speakers ?? []) {
     // An index node accepts no vouches from a node whose attestations have expired.
     if (attestations.length > 0 && attestations.every(({ untilWallUs }) => untilWallUs <= wallUs)) continue;
     const peer = worldPeerOf(world, twin, speaker);

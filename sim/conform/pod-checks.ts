@@ -278,7 +278,7 @@ async function erase(
 ): Promise<ReceivedMessage | null> {
   const { by, origin } = clientFor(exam);
   const signature = person.mouth.sign(deletionHash(pure, origin, number));
-  const body = { deletion: { owner: origin, number, signature }, circle: [], ...timeFor(exam) };
+  const body = { deletion: { owner: origin, number, signature }, knownHosts: [], ...timeFor(exam) };
   for (let i = 0; ; i++) {
     const reply = await by.ask(POD_DELETE, body, [POD_DELETED], TIME_US + SECOND_US, { origin });
     if (i === 2 || reply === null || (reply.kind === POD_DELETED && reply.body.isCertified)) return reply;

@@ -105,6 +105,7 @@ function lazily<T>(make: () => T): () => T {
   return () => (made ??= make());
 }
 
+/** @internal */
 export function viewRequest({ scenario, identities }: World, request: UserRequest): RequestView {
   const { index, user, want, askedUs, endedUs, code, answer } = request;
   const { name: cluster, region } = scenario.clusters[request.cluster];

@@ -40,7 +40,7 @@ export class DecisionWatch {
     if (archives.length === 0) return this.histories.has(scope.name) ? [] : undefined;
     let histories = this.histories.get(scope.name);
     if (histories === undefined) this.histories.set(scope.name, (histories = createHistories(world, scope)));
-    const validators = new Set(archives[0].chain.rules.seats.map(({ teller: validator }) => validator));
+    const validators = new Set(archives[0].chain.rules.seats.map(({ validator }) => validator));
     const ofValidators = held.flatMap(({ machine, archive }) =>
       validators.has(machine.peer) && machine.adversary === null ? (archive ?? []) : [],
     );

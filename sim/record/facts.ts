@@ -106,7 +106,7 @@ function sortOf(note: number): Fact['sort'] | null {
 
 function factOf(world: World, from: Peer, noted: kinds.Noted, sort: Fact['sort']): Fact {
   const nameOf = (peer: Peer): string => world.identities.names[peer] ?? 'nobody';
-  const { note, model, chosen, code, struck: rejected, why } = noted;
+  const { note, model, chosen, code, rejected, why } = noted;
   const reasons =
     note === kinds.NOTE_POD_PLACED ? kinds.PLACEMENTS : note === kinds.NOTE_POD_PENDING ? kinds.ABSENCES : [];
   return {

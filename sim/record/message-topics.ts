@@ -22,8 +22,7 @@ export interface MessageTopics {
 
 /** Returns the metadata of pods that a message of any kind carries. */
 function metadataIn(body: BodyOf<Kind>): readonly PodMetadata[] {
-  if ('laws' in body) return body.laws;
-  return 'law' in body && body.law ? [body.law] : [];
+  return 'metadata' in body ? [body.metadata ?? []].flat() : [];
 }
 
 const NONE: MessageTopics = { topics: [], contents: [] };

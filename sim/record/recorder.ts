@@ -113,7 +113,7 @@ export class Recorder implements Watcher {
       stage: STAGES[body.stage],
       about: body.chosen === envelope.from ? null : nameOf(world, body.chosen),
       refusal: refusalOf(body),
-      struck: body.struck.map(({ peer, cluster, reason }) => ({
+      struck: body.rejected.map(({ peer, cluster, reason }) => ({
         node: nameOf(world, peer),
         cluster,
         reason: REJECTION_REASONS[reason],

@@ -33,7 +33,7 @@ export function describeRules(
   const effects = [...rules.effects.values()].filter(({ change }) => CHANGES[change.what] !== 'confirm');
   return {
     cluster: naming.cluster,
-    operators: rules.seats.map(({ operator, teller: validator, votesFromWallUs }) => ({
+    operators: rules.seats.map(({ operator, validator, votesFromWallUs }) => ({
       name: naming.operatorOf(operator),
       node: naming.nodeOf(validator),
       votesFromUs: Math.max(0, naming.timeOf(votesFromWallUs)),

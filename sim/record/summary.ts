@@ -322,6 +322,7 @@ function markUnrecorded(summary: object, field: CheckerField): void {
   });
 }
 
+/** @internal */
 export function countRequests({ users, scenario }: World): Summary['requests'] {
   const { all, servedBy } = users.measured;
   const { OK: ok = 0, ...errors } = all.counts;
@@ -361,7 +362,8 @@ function countPods({ podOwners, machines }: World): NonNullable<Summary['pods']>
   const certified = podOwners.pods.filter(({ certifiedUs }) => certifiedUs < Infinity).length;
   let astray = 0;
   for (const { node } of machines)
-    for (const { isAstrayTold } of node.pods?.entries.values() ?? []) if (isAstrayTold) astray++;
+    for (const { isAstrayReported: isAstrayTold } of node.pods?.entries.values() ?? [])
+      if (isAstrayTold) astray++;
   const stale = podOwners.requests.filter(({ mayBeStale }) => mayBeStale).length;
   return { total: podOwners.requests.length, certified, astray, stale, ended };
 }

@@ -42,7 +42,7 @@ export interface SimulationOptions {
 export class Simulation {
   readonly world: World;
   readonly checker: Checker;
-  /** Receives the requests that the run releases, in sending order. */
+  /** @internal Receives the requests that the run releases, in sending order. */
   onReleased: ((requests: readonly UserRequest[]) => void) | null = null;
   private readonly isReleasing: boolean;
   private readonly recorder: Recorder | null;

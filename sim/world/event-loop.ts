@@ -16,10 +16,15 @@ const PREFETCH_THRESHOLD = 5_000;
 export const SETTLING_US = 10_000_000;
 
 export abstract class EventLoop {
+  /** @internal */
   abstract readonly scenario: ResolvedScenario;
+  /** @internal */
   abstract readonly identities: Identities;
+  /** @internal */
   abstract readonly machines: readonly Machine[];
+  /** @internal */
   abstract readonly transport: Transport;
+  /** @internal */
   readonly schedule = new Schedule();
   /** The current simulated time. Negative during the warm-up of a scenario with `start: settled`. */
   nowUs: number;
@@ -34,6 +39,7 @@ export abstract class EventLoop {
   private readonly counters: number[] = [];
   private readonly keys: number[] = [];
 
+  /** @internal */
   constructor(scenario: ResolvedScenario) {
     this.leadUs = scenario.start === 'settled' ? SETTLING_US : 0;
     this.nowUs = 0 - this.leadUs;
@@ -76,7 +82,7 @@ export abstract class EventLoop {
     return `scenario ${this.scenario.name}, seed ${this.scenario.seed}, event ${this.events}, ${this.nowUs} µs`;
   }
 
-  /** Registers a peer and returns its number, which also orders its simultaneous events. Nodes are registered first. */
+  /** @internal Registers a peer and returns its number, which also orders its simultaneous events. Nodes are registered first. */
   addPeer(name: string): Peer {
     const peer = this.identities.add(name);
     if (peer < this.scenario.nodes.length) return peer;
@@ -85,23 +91,24 @@ export abstract class EventLoop {
     return peer;
   }
 
+  /** @internal */
   keyOf(peer: Peer): number {
     const { machines } = this;
     return peer < machines.length ? machines[peer].key : this.keys[peer - machines.length];
   }
 
-  /** Takes the next event counter of a source. */
+  /** @internal Takes the next event counter of a source. */
   nextCount(source: Peer): number {
     const { length } = this.machines;
     return source < length ? this.rows.takeCount(source) : this.counters[source - length]++;
   }
 
-  /** Schedules an event with an explicit counter. */
+  /** @internal Schedules an event with an explicit counter. */
   push(atUs: number, source: Peer, counter: number, kind: number, slot: number): void {
     this.schedule.push(atUs + this.leadUs, source, counter, kind, slot);
   }
 
-  /** Schedules an event after the source's other events for the same time. */
+  /** @internal Schedules an event after the source's other events for the same time. */
   pushFrom(source: Peer, atUs: number, kind: number, slot: number): void {
     this.push(atUs, source, this.nextCount(source), kind, slot);
   }

@@ -83,29 +83,34 @@ class RareState {
 }
 
 /** The simulated host of one node. Rarely used state is created lazily, because a world may have a million machines. */
-export class Machine implements Clock {
+export class Machine {
   // The fields that every event reads are declared first, for cache locality.
+  /** @internal */
   readonly node: Node;
   private readonly rows: MachineRows;
+  /** @internal */
   readonly index: number;
   private odd: RareState | null = null;
   isUp = false;
-  /** Number of active pause faults. The node handles nothing while this is positive. */
+  /** @internal Number of active pause faults. The node handles nothing while this is positive. */
   pauses = 0;
+  /** @internal */
   inbox: Inbox<number> | null = null;
-  /** Current speed, where 1,000,000 is nominal. */
+  /** @internal Current speed, where 1,000,000 is nominal. */
   speedPpm: number;
   readonly cluster: number;
+  /** @internal */
   readonly region: number;
-  /** Identifies the node in keyed random sampling. */
+  /** @internal Identifies the node in keyed random sampling. */
   readonly key: number;
   readonly spec: ResolvedNode;
-  /** The boot number that the node was last given. It can differ from `startCount` after a disk loss. */
+  /** @internal The boot number that the node was last given. It can differ from `startCount` after a disk loss. */
   bootCount = 0;
-  /** The true number of boots. */
+  /** @internal The true number of boots. */
   startCount = 0;
   private ownDisk: SimulatedDisk | null = null;
 
+  /** @internal */
   constructor(
     index: number,
     rows: MachineRows,
@@ -129,37 +134,42 @@ export class Machine implements Clock {
     this.spec = spec;
   }
 
+  /** @internal */
   get busyUntilUs(): number {
     return this.rows.numbers[this.index * NUMBERS + BUSY_UNTIL];
   }
 
+  /** @internal */
   set busyUntilUs(us: number) {
     this.rows.numbers[this.index * NUMBERS + BUSY_UNTIL] = us;
   }
 
-  /** The time of the valid alarm. Any other alarms in the schedule are stale. */
+  /** @internal The time of the valid alarm. Any other alarms in the schedule are stale. */
   get alarmAtUs(): number {
     return this.rows.numbers[this.index * NUMBERS + ALARM_AT];
   }
 
+  /** @internal */
   set alarmAtUs(us: number) {
     this.rows.numbers[this.index * NUMBERS + ALARM_AT] = us;
   }
 
-  /** When the inbox will be served next; NEVER_US if that is not scheduled. */
+  /** @internal When the inbox will be served next; NEVER_US if that is not scheduled. */
   get servesAtUs(): number {
     return this.rows.numbers[this.index * NUMBERS + SERVES_AT];
   }
 
+  /** @internal */
   set servesAtUs(us: number) {
     this.rows.numbers[this.index * NUMBERS + SERVES_AT] = us;
   }
 
-  /** The event number of the last boot. Replies to earlier device requests are dropped. */
+  /** @internal The event number of the last boot. Replies to earlier device requests are dropped. */
   get bootEvent(): number {
     return this.rows.numbers[this.index * NUMBERS + BOOT_EVENT];
   }
 
+  /** @internal */
   set bootEvent(event: number) {
     this.rows.numbers[this.index * NUMBERS + BOOT_EVENT] = event;
   }
@@ -169,11 +179,12 @@ export class Machine implements Clock {
     return this.index;
   }
 
+  /** @internal */
   get bandwidthBytesPerSecond(): number {
     return this.rows.numbers[this.index * NUMBERS + BANDWIDTH];
   }
 
-  /** Copies out the running hash of all the node's inputs, across boots. `keepChain` stores it back. */
+  /** @internal Copies out the running hash of all the node's inputs, across boots. `keepChain` stores it back. */
   copyChain(into: Digest): Digest {
     const { words } = this.rows;
     const at = 2 * (this.index * NUMBERS + CHAIN);
@@ -182,6 +193,7 @@ export class Machine implements Clock {
     return into;
   }
 
+  /** @internal */
   keepChain({ high, low }: Digest): void {
     const { words } = this.rows;
     const at = 2 * (this.index * NUMBERS + CHAIN);
@@ -189,132 +201,149 @@ export class Machine implements Clock {
     words[at + 1] = low;
   }
 
+  /** @internal */
   get clock(): Clock {
     return this;
   }
 
+  /** @internal */
   get anchorUs(): number {
     return this.rows.numbers[this.index * NUMBERS + ANCHOR];
   }
 
+  /** @internal */
   set anchorUs(us: number) {
     this.rows.numbers[this.index * NUMBERS + ANCHOR] = us;
   }
 
+  /** @internal */
   get driftPpm(): number {
     return this.odd === null ? 0 : this.odd.driftPpm;
   }
 
+  /** @internal */
   set driftPpm(ppm: number) {
     if (ppm !== this.driftPpm) this.oddities.driftPpm = ppm;
   }
 
+  /** @internal */
   get anchorMonoUs(): number {
     return this.odd === null ? 0 : this.odd.anchorMonoUs;
   }
 
+  /** @internal */
   set anchorMonoUs(us: number) {
     if (us !== this.anchorMonoUs) this.oddities.anchorMonoUs = us;
   }
 
+  /** @internal */
   get wallOffsetUs(): number {
     return this.odd === null ? 0 : this.odd.wallOffsetUs;
   }
 
+  /** @internal */
   set wallOffsetUs(us: number) {
     if (us !== this.wallOffsetUs) this.oddities.wallOffsetUs = us;
   }
 
+  /** @internal */
   get jumpedUs(): number {
     return this.odd === null ? 0 : this.odd.jumpedUs;
   }
 
+  /** @internal */
   set jumpedUs(us: number) {
     if (us !== this.jumpedUs) this.oddities.jumpedUs = us;
   }
 
-  /** The adversary that intercepts this node's traffic, if any. */
+  /** @internal The adversary that intercepts this node's traffic, if any. */
   get adversary(): NetworkFilter | null {
     return this.odd === null ? null : this.odd.adversary;
   }
 
+  /** @internal */
   set adversary(adversary: NetworkFilter) {
     this.oddities.adversary = adversary;
   }
 
-  /** The serialization boundary in checking runs, otherwise null. */
+  /** @internal The serialization boundary in checking runs, otherwise null. */
   get wire(): Wire | null {
     return this.odd === null ? null : this.odd.wire;
   }
 
-  /** The node's wire format version. It rejects all other versions. */
+  /** @internal The node's wire format version. It rejects all other versions. */
   get wireVersion(): number {
     return this.odd === null ? PROTOCOL : this.odd.wireVersion;
   }
 
+  /** @internal */
   set wireVersion(version: number) {
     if (version !== this.wireVersion) this.oddities.wireVersion = version;
   }
 
-  /** Overheads per message and request, in addition to the step cost. */
+  /** @internal Overheads per message and request, in addition to the step cost. */
   get costs(): ResolvedCosts {
     return this.odd === null ? NO_COSTS : this.odd.costs;
   }
 
-  /** The computer shared with other nodes, or null if the node has unlimited cores of its own. */
+  /** @internal The computer shared with other nodes, or null if the node has unlimited cores of its own. */
   get computer(): Computer | null {
     return this.odd === null ? null : this.odd.computer;
   }
 
+  /** @internal */
   set computer(computer: Computer) {
     this.oddities.computer = computer;
   }
 
-  /** Active faults, oldest first. */
+  /** @internal Active faults, oldest first. */
   get faults(): ArmedFault<ResolvedNodeFault>[] {
     return this.oddities.faults;
   }
 
-  /** Disk backups, keyed by the fault that restores the backup when it ends. */
+  /** @internal Disk backups, keyed by the fault that restores the backup when it ends. */
   get backups(): Map<ArmedFault, Backup> {
     return this.oddities.backups;
   }
 
+  /** @internal */
   get isHarmed(): boolean {
     return this.odd !== null && this.odd.faults.length > 0;
   }
 
+  /** @internal */
   get disk(): SimulatedDisk {
     return (this.ownDisk ??= new SimulatedDisk());
   }
 
-  /** The faults that keep the machine powered off. */
+  /** @internal The faults that keep the machine powered off. */
   get offBy(): Set<ArmedFault> {
     return (this.oddities.offBy ??= new Set());
   }
 
-  /** Number of times that the disk was wiped or restored from a backup. */
+  /** @internal Number of times that the disk was wiped or restored from a backup. */
   get diskLosses(): number {
     return this.odd === null ? 0 : this.odd.diskLosses;
   }
 
-  /** When the disk last lost any data, or −1 if never. */
+  /** @internal When the disk last lost any data, or −1 if never. */
   get diskLostUs(): number {
     return this.odd === null ? -1 : this.odd.diskLostUs;
   }
 
-  /** The ways in which the disk has lost data. */
+  /** @internal The ways in which the disk has lost data. */
   get lossKinds(): readonly LossKind[] {
     return this.odd === null ? NO_LOSSES : this.odd.lossKinds;
   }
 
+  /** @internal */
   loseDisk(nowUs: number, kind: LossKind): void {
     this.oddities.diskLostUs = nowUs;
     if (!this.lossKinds.includes(kind)) this.oddities.lossKinds = [...this.lossKinds, kind];
     if (kind === 'wipe' || kind === 'restore') this.oddities.diskLosses++;
   }
 
-  /** True if the machine has any rare state, such as an adversary, a fault or a skewed clock. */
+  /** @internal True if the machine has any rare state, such as an adversary, a fault or a skewed clock. */
   get isOdd(): boolean {
     return this.odd !== null;
   }

@@ -104,6 +104,7 @@ export interface PartDigests {
 }
 type Sum = Pick<Digest, 'high' | 'low'>;
 
+/** @internal */
 export function partDigestsOf({ own, users }: World): PartDigests {
   return { nodes: sumOfNodes(own), users: users.digest };
 }

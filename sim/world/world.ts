@@ -65,70 +65,86 @@ export type { Fate, Watcher } from './watcher.ts';
  */
 export class World extends EventLoop {
   readonly scenario: ResolvedScenario;
+  /** @internal */
   readonly roots: RootSeeds;
+  /** @internal */
   readonly identities: Identities;
   /** One machine per node, in scenario order. */
   readonly machines: readonly Machine[];
-  /** The machines that this world runs: all of them, unless it is a part of a `PartitionedWorld`. */
+  /** @internal The machines that this world runs: all of them, unless it is a part of a `PartitionedWorld`. */
   readonly own: readonly Machine[];
+  /** @internal */
   readonly network: Network;
-  /** The bodies that vote on proposals: clusters, regions and the council. */
+  /** @internal The bodies that vote on proposals: clusters, regions and the council. */
   readonly scopes: readonly Scope[];
+  /** @internal */
   readonly settlements: DecidedSettings;
-  /** Like `settlements`, from the decisions that a checker has seen pass between nodes and their disks. */
+  /** @internal Like `settlements`, from the decisions that a checker has seen pass between nodes and their disks. */
   readonly writtenDecisions: DecidedSettings;
+  /** @internal */
   readonly operators: Operators;
-  /** The published model versions, or null if the scenario has none. */
+  /** @internal The published model versions, or null if the scenario has none. */
   readonly library: ModelCatalogue | null;
+  /** @internal */
   readonly rollouts: Rollouts;
+  /** @internal */
   readonly client: Client;
-  /** All groups of peers that are not nodes, in order of peer number. */
+  /** @internal All groups of peers that are not nodes, in order of peer number. */
   readonly populations: readonly Population[];
-  /** The inference workload. `users.requests` lists every request and its outcome. */
+  /** @internal The inference workload. `users.requests` lists every request and its outcome. */
   readonly users: Users;
-  /** Applies the users' retry policies. */
+  /** @internal Applies the users' retry policies. */
   readonly retries: Retries;
-  /** Applies the clusters' scaling policies. */
+  /** @internal Applies the clusters' scaling policies. */
   readonly autoscaler: Autoscaler = new Autoscaler(this);
-  /** The people of each cluster, across their roles. */
+  /** @internal The people of each cluster, across their roles. */
   readonly members = new Members(this);
+  /** @internal */
   readonly owners: Owners;
+  /** @internal */
   readonly podOwners: PodOwners;
-  /** Records the simulated encryption of contents and keys. */
+  /** @internal Records the simulated encryption of contents and keys. */
   readonly sealedContents = new SimulatedEncryption();
+  /** @internal */
   readonly consentFlows: ConsentFlows;
+  /** @internal */
   readonly orders: Orders;
-  /** The operators who manage each cluster's billing. */
+  /** @internal The operators who manage each cluster's billing. */
   readonly treasurers: Treasurers;
+  /** @internal */
   readonly payers: Payers;
-  /** The operators who make payments between clusters. */
+  /** @internal The operators who make payments between clusters. */
   readonly creditors: Creditors;
-  /** The nodes' boards, or null unless the scenario has `boards: true`. */
+  /** @internal The nodes' boards, or null unless the scenario has `boards: true`. */
   readonly boards: Boards | null;
-  /** Acts as the subscribers who fetch their receipts during random faults. */
+  /** @internal Acts as the subscribers who fetch their receipts during random faults. */
   readonly billReaders: BillReaders;
-  /** Acts as the users after a recovery phase that heals every node. */
+  /** @internal Acts as the users after a recovery phase that heals every node. */
   readonly finalAudit: FinalAudit;
-  /** Everything outside the nodes that schedules its own actions, in start order. */
+  /** @internal Everything outside the nodes that schedules its own actions, in start order. */
   readonly actors: readonly Actor[];
-  /** All peerings between clusters. */
+  /** @internal All peerings between clusters. */
   readonly peerings: Peerings;
+  /** @internal */
   readonly faults: Faults;
-  /** Says whether the faults so far are ones that the protocol must survive. */
+  /** @internal Says whether the faults so far are ones that the protocol must survive. */
   readonly faultModel: FaultModel = new FaultModel(this);
+  /** @internal */
   readonly adversaries: readonly Adversary[];
-  /** Counts of the envelopes sent, handled and dropped. */
+  /** @internal Counts of the envelopes sent, handled and dropped. */
   readonly tally: EnvelopeCounts;
-  /** The running totals behind the serving metrics. */
+  /** @internal The running totals behind the serving metrics. */
   readonly serving: ServingMeter;
-  /** The digest at the end of each 10-second window. Compare these to find where two runs diverge. */
+  /** @internal The digest at the end of each 10-second window. Compare these to find where two runs diverge. */
   readonly windows: string[] = [];
+  /** @internal */
   readonly transport: Transport;
-  /** The timers that fast mode changes. */
+  /** @internal The timers that fast mode changes. */
   readonly pace: Pace;
+  /** @internal */
   readonly stepper = new Stepper(this);
   private readonly part: Part | null;
-  /** The observer of this run, if any. */
+  /** @internal The observer of this run, if any. */
   watcher: Watcher | null;
   private readonly regionIndex: Map<string, number>;
 
@@ -230,16 +246,17 @@ export class World extends EventLoop {
     return library;
   }
 
-  /** Returns true if this world simulates the cluster of the given machine or user. */
+  /** @internal Returns true if this world simulates the cluster of the given machine or user. */
   owns({ cluster }: { readonly cluster: number }): boolean {
     return this.part === null || this.part.owns(cluster);
   }
 
+  /** @internal */
   regionOf(path: string): number {
     return this.regionIndex.get(path)!;
   }
 
-  /** Counts the envelopes in transit, held by faults or in inboxes. Valid only between events, in an unpartitioned world. */
+  /** @internal Counts the envelopes in transit, held by faults or in inboxes. Valid only between events, in an unpartitioned world. */
   census(): PendingCounts {
     return this.transport.census(this.schedule);
   }
@@ -249,16 +266,17 @@ export class World extends EventLoop {
     return sumChains(this.own, this.users.digest);
   }
 
+  /** @internal */
   scheduleFault(atUs: number, slot: number): void {
     this.push(atUs, FAULT_SOURCE, slot, FAULT, slot);
   }
 
-  /** Schedules a call of `actor.act(slot)` on behalf of the peer `source`. */
+  /** @internal Schedules a call of `actor.act(slot)` on behalf of the peer `source`. */
   schedulePlan(actor: Actor, atUs: number, source: Peer, slot: number): void {
     this.pushFrom(source, atUs, PLAN + this.actors.indexOf(actor), slot);
   }
 
-  /** Returns the population that a non-node peer belongs to. */
+  /** @internal Returns the population that a non-node peer belongs to. */
   people(peer: Peer): Population {
     const { populations } = this;
     let i = populations.length - 1;
@@ -266,7 +284,7 @@ export class World extends EventLoop {
     return populations[i];
   }
 
-  /** Returns the population that handles a person's message or its reply. A person with several roles is in several. */
+  /** @internal Returns the population that handles a person's message or its reply. A person with several roles is in several. */
   roleOf(person: Peer, envelope: Envelope): Population {
     const { operators, owners, podOwners, scenario } = this;
     if (operators.isOfSuccessor(envelope)) return operators;
@@ -275,7 +293,7 @@ export class World extends EventLoop {
     return owners.agentOf(envelope) === null ? this.people(person) : owners;
   }
 
-  /** Publishes an event to the watcher and to the faults that wait for it. */
+  /** @internal Publishes an event to the watcher and to the faults that wait for it. */
   announce(event: WorldEvent, subject: string): void {
     // Events during the warm-up do not trigger faults.
     if (this.nowUs >= 0) this.faults.onAnnounced(event, subject);
@@ -292,13 +310,13 @@ export class World extends EventLoop {
     handleEvent(this, kind, slot);
   }
 
-  /** Counts a sent envelope and notifies the watcher. */
+  /** @internal Counts a sent envelope and notifies the watcher. */
   noteSent(envelope: Envelope): void {
     this.tally.sent[envelope.kind]++;
     this.watcher?.onSent?.(this, envelope);
   }
 
-  /** Sends an envelope for a Byzantine node. An envelope with a forged sender is counted and dropped. */
+  /** @internal Sends an envelope for a Byzantine node. An envelope with a forged sender is counted and dropped. */
   sendFromAdversary(machine: Machine, envelope: Envelope): void {
     if (envelope.from === machine.peer) {
       this.transport.sendFromNode(machine, envelope, this.nowUs);
@@ -308,20 +326,20 @@ export class World extends EventLoop {
     this.countDrop(envelope, 'forged');
   }
 
-  /** Counts a handled envelope and notifies the watcher. */
+  /** @internal Counts a handled envelope and notifies the watcher. */
   noteHandled(envelope: Envelope, slot: number): void {
     // A piece from an accelerator is not network traffic, although it has the kind of a message.
     if (envelope.kind !== PIECE || envelope.from >= 0) this.tally.handled[envelope.kind]++;
     this.watcher?.onHandled?.(this, envelope, this.events, this.transport.pool.causeOf(slot));
   }
 
-  /** Drops a pooled envelope and frees its slot. */
+  /** @internal Drops a pooled envelope and frees its slot. */
   drop(slot: number, fate: Fate): void {
     this.countDrop(this.transport.pool.at(slot), fate, this.transport.pool.causeOf(slot));
     this.transport.pool.release(slot);
   }
 
-  /** Counts a dropped envelope and notifies the watcher. */
+  /** @internal Counts a dropped envelope and notifies the watcher. */
   countDrop(envelope: Envelope, fate: Fate, sentEvent = this.events): void {
     if (envelope.from >= 0) this.tally.dropped[fate]++;
     this.watcher?.onDropped?.(this, envelope, fate, sentEvent);

@@ -64,7 +64,7 @@ describe('R9-1: conformance suites against simulated nodes', function () {
     expect(
       [...node.models!.currents.keys()].filter((name) => node.models!.currents.get(name)!.isWanted),
     ).to.deep.equal(['lifeos/small-v1']);
-    for (const { law: metadata, copy } of node.pods!.entries.values())
+    for (const { metadata, copy } of node.pods!.entries.values())
       expect([metadata.policy, copy]).to.deep.equal([null, null]);
     expect(report.left.join('; ')).to.match(/hashes of the deleted test pods/);
   });

@@ -188,7 +188,7 @@ function simulate(scenario: ResolvedScenario, { cluster, model, regions, minTrus
   const { code, answer, refused: refusal } = request!;
   const nameOf = (peer: number): string => world.identities.names[peer]!;
   if (answer !== null) return served(STAGES[answer.stage]!, nameOf(answer.servedBy));
-  const rejected = (refusal?.struck ?? []).map(
+  const rejected = (refusal?.rejected ?? []).map(
     ({ peer, reason }) => `${nameOf(peer)}: ${REJECTION_REASONS[reason]!}`,
   );
   return refused(ERROR_CODES[code]!, ...rejected);

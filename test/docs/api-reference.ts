@@ -14,8 +14,8 @@ const GROUPS = [
 
 const printer = ts.createPrinter({ removeComments: true });
 
-/** Returns Markdown with one section for each typed entry point of the package. */
-export function describeApi(): string {
+/** Compiles the typed entry points of the package. */
+export function loadApi(): { checker: ts.TypeChecker; modules: { id: string; file: ts.SourceFile }[] } {
   const { name, exports } = JSON.parse(readFileSync(`${ROOT}package.json`, 'utf8')) as {
     name: string;
     exports: Record<string, string | { types: string }>;
@@ -31,8 +31,14 @@ export function describeApi(): string {
     entries.map(({ file }) => file),
     { ...options, types: ['node'] },
   );
-  const checker = program.getTypeChecker();
-  return entries.map(({ id, file }) => describeModule(checker, id, program.getSourceFile(file)!)).join('\n');
+  const modules = entries.map(({ id, file }) => ({ id, file: program.getSourceFile(file)! }));
+  return { checker: program.getTypeChecker(), modules };
+}
+
+/** Returns Markdown with one section for each entry point. */
+export function describeApi(): string {
+  const { checker, modules } = loadApi();
+  return modules.map(({ id, file }) => describeModule(checker, id, file)).join('\n');
 }
 
 function describeModule(checker: ts.TypeChecker, id: string, file: ts.SourceFile): string {
@@ -142,11 +148,13 @@ function isObjectConstant(node: ts.Declaration): boolean {
   return value !== undefined && ts.isObjectLiteralExpression(value);
 }
 
-function isHidden(node: ts.Declaration): boolean {
+/** Returns true for a member that the published declarations omit, or that belongs to another package. */
+export function isHidden(node: ts.Declaration): boolean {
   const name = ts.getNameOfDeclaration(node);
   return (
     (ts.getCombinedModifierFlags(node) & ts.ModifierFlags.NonPublicAccessibilityModifier) !== 0 ||
     (name !== undefined && ts.isPrivateIdentifier(name)) ||
+    ts.getJSDocTags(node).some(({ tagName }) => tagName.text === 'internal') ||
     node.getSourceFile().fileName.includes('/node_modules/')
   );
 }

@@ -49,7 +49,11 @@ describe('golden transcripts of consent', () => {
     const proposal = (round: number, answer = ''): Proposal =>
       propose(rig.cast, ben.peer, [ann.podId()], { use: AGENT_USE, plan: hash, round, answer });
     const word = (of: Proposal, lock: 1 | 2, sent: number, detail = ''): ConsentReply =>
-      signConsentReply(rig.cast, lock, ann.podId(), of, ann.peer, { said: sent, detail, wallUs: wallUs() });
+      signConsentReply(rig.cast, lock, ann.podId(), of, ann.peer, {
+        decision: sent,
+        detail,
+        wallUs: wallUs(),
+      });
     const request = (of: Proposal, words: Partial<ConsentRequest> = {}): ConsentRequest =>
       ({ proposal: of, understood: null, decided: null, ...words }) as ConsentRequest;
     const first = proposal(1);
@@ -65,7 +69,7 @@ describe('golden transcripts of consent', () => {
     const understood = word(second, FIRST_LOCK, 0);
     const decided = word(second, SECOND_LOCK, 0);
     ann.consent({ matters: [request(second, { understood, decided })] });
-    const [known] = (ben.consent({}, ann.peer)!.body as PodConsented).book.matters;
+    const [known] = (ben.consent({}, ann.peer)!.body as PodConsented).consentLog.matters;
     play.act('Ann confirms that she understands, and authorises the agent', SENT);
     const permission = { ...known!, pattern: null };
     const permissions = [{ pod: ann.podId(), permission }];
@@ -83,7 +87,7 @@ describe('golden transcripts of consent', () => {
       owner: ann.peer,
       number: 1,
       taken: [],
-      told: {
+      submitted: {
         matters: [],
         patterns: [],
         all: null,

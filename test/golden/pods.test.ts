@@ -39,7 +39,7 @@ describe('golden transcripts of pods', () => {
     rig.crash('host-2');
     rig.advance(20 * SECOND_US);
     play.act('One host is down', []);
-    const n = ann.send(kinds.POD_DELETE, { deletion: ann.deletion(), circle: [] }, 2 * SECOND_US);
+    const n = ann.send(kinds.POD_DELETE, { deletion: ann.deletion(), knownHosts: [] }, 2 * SECOND_US);
     rig.pump();
     rig.advance(3 * SECOND_US);
     play.act('Ann deletes the pod; the reply names the missing host and has no certificate', OF_PODS);
@@ -48,7 +48,7 @@ describe('golden transcripts of pods', () => {
     rig.pump();
     rig.advance(5 * SECOND_US);
     play.act('The host restarts with a replica of the deleted pod', OF_PODS);
-    ann.send(kinds.POD_DELETE, { deletion: ann.deletion(), circle: [] }, 2 * SECOND_US);
+    ann.send(kinds.POD_DELETE, { deletion: ann.deletion(), knownHosts: [] }, 2 * SECOND_US);
     rig.pump();
     rig.advance(3 * SECOND_US);
     play.act('Ann retries, and receives the certificate', OF_PODS);

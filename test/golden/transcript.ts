@@ -203,11 +203,11 @@ export class Transcript {
       case kinds.REFUSED:
         return ERROR_CODES[(body as kinds.Refused).code];
       case kinds.POD_CONSENT: {
-        const { told: reported } = body as PodConsent;
+        const { submitted: reported } = body as PodConsent;
         return consentLogOf(reported) || 'how does it stand?';
       }
       case kinds.POD_CONSENTED: {
-        const { book: consentLog, receipts } = body as PodConsented;
+        const { consentLog, receipts } = body as PodConsented;
         const reported = receipts.map(({ reader, purpose }) => `receipt: ${this.nameOf(reader)}, ${purpose}`);
         return [consentLogOf(consentLog), ...reported].filter((part) => part !== '').join('; ');
       }
@@ -223,7 +223,7 @@ export class Transcript {
       case kinds.POD_KEPT:
         return REPLICA_REPLIES[(body as PodKept).keeping];
       case kinds.POD_METADATA:
-        return (body as PodMetadataUpdate).law.deletion === null ? 'a policy' : 'a deletion';
+        return (body as PodMetadataUpdate).metadata.deletion === null ? 'a policy' : 'a deletion';
       case kinds.POD_METADATA_STORED:
         return (body as PodMetadataAck).isDeleted ? 'gone' : 'known';
       case kinds.POD_DELETED: {
@@ -239,8 +239,8 @@ export class Transcript {
 /** Summarises a consent log in one line. */
 function consentLogOf({ matters, withdrawals, all }: ConsentLog): string {
   const output = matters.map(({ proposal: { terms }, understood, decided }) => {
-    const answer = understood === null ? '' : `, ${ANSWERS[understood.said]}`;
-    const decision = decided === null ? '' : `, ${DECISIONS[decided.said]}`;
+    const answer = understood === null ? '' : `, ${ANSWERS[understood.decision]}`;
+    const decision = decided === null ? '' : `, ${DECISIONS[decided.decision]}`;
     return `round ${terms.round} of “${terms.purpose}”${answer}${decision}`;
   });
   const withdrawn = withdrawals.length > 0 ? ['withdrawn'] : [];

@@ -250,7 +250,7 @@ describe('§4 Nodes', () => {
     rig.deliver(envelopeOf(kinds.MANIFEST, manifest.id, front.self, body));
     rig.ask('ann', 'front', 1, { model: 'b' });
     rig.pump();
-    const { code, struck: rejected } = rig.outcomes('ann', 1)[0].body as kinds.Refused;
+    const { code, rejected } = rig.outcomes('ann', 1)[0].body as kinds.Refused;
     expect(ERROR_CODES[code]).to.equal('NO_CAPABLE_NODE');
     expect(rejected[0]).to.include({ peer: rig.peer('compute-1'), reason: 1 });
     expect(rig.sent.some(({ kind }) => kind === kinds.RUN)).to.equal(false);

@@ -23,12 +23,12 @@ function settle(rig: Rig, changes: object = {}, n = 1): Envelope {
 }
 
 /** Returns a refusal's error name, and each rejected candidate with the reason. */
-function refusalOf(rig: Rig, { kind, body }: Envelope): { code: string; struck: string[] } {
+function refusalOf(rig: Rig, { kind, body }: Envelope): { code: string; rejected: string[] } {
   expect(nameOfKind(kind)).to.equal('RESPONSE/refused');
-  const { code, struck: rejected } = body as kinds.Refused;
+  const { code, rejected } = body as kinds.Refused;
   return {
     code: outcomes.ERROR_CODES[code],
-    struck: rejected
+    rejected: rejected
       .map(({ peer, reason }) => `${rig.cast.nameOf(peer)}: ${outcomes.REJECTION_REASONS[reason]}`)
       .sort(),
   };
@@ -92,7 +92,7 @@ describe('§5.2 Messages', () => {
       const closed = new Rig([front, compute1, { ...brazilFront, exports: [] }, brazilCompute]).start();
       expect(refusalOf(closed, settle(closed, { model: 'b' }))).to.deep.equal({
         code: 'NO_CAPABLE_NODE',
-        struck: [],
+        rejected: [],
       });
       const some = new Rig([front, compute1, { ...brazilFront, exports: ['b'] }, brazilCompute]).start();
       expect(settle(some, { model: 'b' }).kind).to.equal(kinds.ANSWER);
@@ -186,7 +186,7 @@ describe('§5.3 Requests', () => {
     it('R5.3-1: NO_CAPABLE_NODE when no node offers the model', () => {
       const rig = new Rig().start();
       const reported = settle(rig, { model: 'c' });
-      expect(refusalOf(rig, reported)).to.deep.equal({ code: 'NO_CAPABLE_NODE', struck: [] });
+      expect(refusalOf(rig, reported)).to.deep.equal({ code: 'NO_CAPABLE_NODE', rejected: [] });
       expect(inEnglish((reported.body as kinds.Refused).detail)).to.equal(
         'no reachable node can serve c now',
       );
@@ -203,7 +203,7 @@ describe('§5.3 Requests', () => {
       }
       expect(refusalOf(rig, rig.outcomes('ann', 1)[0])).to.deep.equal({
         code: 'NO_CAPABLE_NODE',
-        struck: ['compute-1: refused', 'compute-2: refused'],
+        rejected: ['compute-1: refused', 'compute-2: refused'],
       });
     });
 
@@ -211,7 +211,7 @@ describe('§5.3 Requests', () => {
       const rig = new Rig().start();
       expect(refusalOf(rig, settle(rig, { allowedRegions: ['asia'] }))).to.deep.equal({
         code: 'NO_ELIGIBLE_NODE',
-        struck: [
+        rejected: [
           'brazil-front: region not allowed',
           'compute-1: region not allowed',
           'compute-2: region not allowed',
@@ -226,7 +226,7 @@ describe('§5.3 Requests', () => {
       ]).start();
       expect(refusalOf(rig, settle(rig))).to.deep.equal({
         code: 'NO_ELIGIBLE_NODE',
-        struck: ['compute-1: too little memory for the model'],
+        rejected: ['compute-1: too little memory for the model'],
       });
     });
 
@@ -234,7 +234,7 @@ describe('§5.3 Requests', () => {
       const rig = new Rig([front, { ...compute1, attestedTrust: 2 }, brazilFront]).start();
       expect(refusalOf(rig, settle(rig, { minTrust: 3 }))).to.deep.equal({
         code: 'TRUST_TOO_LOW',
-        struck: ['compute-1: trust too low'],
+        rejected: ['compute-1: trust too low'],
       });
     });
 
@@ -250,7 +250,7 @@ describe('§5.3 Requests', () => {
       rig.pump();
       expect(refusalOf(rig, settle(rig, { allowedRegions: ['eu'] }))).to.deep.equal({
         code: 'OVERLOADED',
-        struck: ['brazil-front: region not allowed', 'compute-1: queue full'],
+        rejected: ['brazil-front: region not allowed', 'compute-1: queue full'],
       });
     });
 
@@ -263,7 +263,7 @@ describe('§5.3 Requests', () => {
       rig.advance(5 * SECOND_US);
       expect(refusalOf(rig, settle(rig, { model: 'b' }))).to.deep.equal({
         code: 'CLUSTER_UNREACHABLE',
-        struck: ['brazil-front: cluster unreachable'],
+        rejected: ['brazil-front: cluster unreachable'],
       });
     });
 
@@ -280,7 +280,7 @@ describe('§5.3 Requests', () => {
       const rig = new Rig().start();
       expect(refusalOf(rig, settle(rig, { model: 'oracle' }))).to.deep.equal({
         code: 'UNKNOWN_MODEL',
-        struck: [],
+        rejected: [],
       });
     });
 
@@ -288,7 +288,7 @@ describe('§5.3 Requests', () => {
       const rig = new Rig();
       rig.boot('front');
       const [reported] = rig.deliver(rig.ask('ann', 'front', 1));
-      expect(refusalOf(rig, reported)).to.deep.equal({ code: 'NOT_READY', struck: [] });
+      expect(refusalOf(rig, reported)).to.deep.equal({ code: 'NOT_READY', rejected: [] });
     });
 
     it('R5.3-1: NOT_ADMITTED when the sender is not the request’s origin', () => {
@@ -298,7 +298,7 @@ describe('§5.3 Requests', () => {
         origin: rig.peer('ann'),
       });
       const [reported] = rig.deliver(asked);
-      expect(refusalOf(rig, reported)).to.deep.equal({ code: 'NOT_ADMITTED', struck: [] });
+      expect(refusalOf(rig, reported)).to.deep.equal({ code: 'NOT_ADMITTED', rejected: [] });
     });
 
     // A definite error guarantees that the request had no effect. A retryable error comes with a retry delay.
@@ -652,7 +652,7 @@ describe('§5.3 Requests', () => {
     const allowedRegions = ['americas/br/bahia'];
     expect(refusalOf(rig, settle(rig, { model: 'b', allowedRegions }))).to.deep.equal({
       code: 'NO_ELIGIBLE_NODE',
-      struck: ['brazil-front: region not allowed'],
+      rejected: ['brazil-front: region not allowed'],
     });
     const body = { want: rig.want({ model: 'b', allowedRegions }), path: ['france'], waitUs: null };
     const sent = rig.deliver(envelopeOf(kinds.CROSS, rig.peer('front'), rig.peer('brazil-front'), body));

@@ -207,7 +207,7 @@ describe('retention after a clock jump', () => {
       start(hosts);
     }
     expectDiary(read());
-    expect(rig.node('host-1').pods!.entries.get(ann.podId())!.law.book.matters).to.have.length(1);
+    expect(rig.node('host-1').pods!.entries.get(ann.podId())!.metadata.consentLog.matters).to.have.length(1);
   });
 
   it('R6.2-2: hosts on different machines confirm each other’s clocks', () => {

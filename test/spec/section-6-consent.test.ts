@@ -65,7 +65,7 @@ function stage(regions: readonly string[] = ['eu/fr', 'eu/fr', 'eu/fr']) {
     ({ proposal, understood: null, decided: null, ...words }) as ConsentRequest;
   const say = (lock: 1 | 2, proposal: Proposal, sent: number, version = 1, changes = {}) =>
     signConsentReply(rig.cast, lock, ann.podId(), proposal, ann.peer, {
-      said: sent,
+      decision: sent,
       version,
       wallUs: wallUs(),
       ...changes,
@@ -80,7 +80,7 @@ function bodyOf<T>(envelope: Envelope | null): T {
 
 const codeOf = (envelope: Envelope | null): number => bodyOf<kinds.Refused>(envelope).code;
 const detailOf = (envelope: Envelope | null): string => explain(bodyOf<kinds.Refused>(envelope).detail);
-const consentLogOf = (envelope: Envelope | null) => bodyOf<PodConsented>(envelope).book;
+const consentLogOf = (envelope: Envelope | null) => bodyOf<PodConsented>(envelope).consentLog;
 const receiptsOf = (envelope: Envelope | null): Receipt[] => bodyOf<PodConsented>(envelope).receipts;
 
 /**
@@ -112,7 +112,7 @@ describe('§6.2 Consent to use pods', () => {
       matters: [matter(first, { understood: say(FIRST_LOCK, first, 1, 1, { detail: 'Whose care?' }) })],
     });
     const asked = consentLogOf(ben.consent({}, ann.peer)).matters[0]!;
-    expect(asked.understood).to.include({ said: 1, detail: 'Whose care?' });
+    expect(asked.understood).to.include({ decision: 1, detail: 'Whose care?' });
     expect(detailOf(read(first, asked))).to.match(
       /first consent check .* failed: the owner has asked a question/,
     );
@@ -182,7 +182,7 @@ describe('§6.2 Consent to use pods', () => {
       owner: ann.peer,
       number: 1,
       taken: [],
-      told: { matters: [matter(over)], patterns: [], withdrawals: [], all: null },
+      submitted: { matters: [matter(over)], patterns: [], withdrawals: [], all: null },
     });
     rig.pump();
     rig.advance(12 * SECOND_US);
@@ -215,7 +215,7 @@ describe('§6.2 Consent to use pods', () => {
     );
     const askedUs = rig.nowUs;
     const reported = { matters: [], patterns: [], withdrawals: [withdrawal], all: null };
-    const n = ann.send(kinds.POD_CONSENT, { owner: ann.peer, number: 1, told: reported, taken: [] });
+    const n = ann.send(kinds.POD_CONSENT, { owner: ann.peer, number: 1, submitted: reported, taken: [] });
     rig.pump();
     const direct = (): Envelope => {
       // Deliver the read to the partitioned host as if the gateway had chosen it.
@@ -274,7 +274,7 @@ describe('§6.2 Consent to use pods', () => {
       const { monoUs } = rig.nowOf(rig.station(name));
       rig.node(name).pods!.entries.get(ann.podId())!.inUseUntilUs = monoUs + 4 * SECOND_US;
     }
-    const n = ann.send(kinds.POD_DELETE, { deletion: ann.deletion(), circle: [] });
+    const n = ann.send(kinds.POD_DELETE, { deletion: ann.deletion(), knownHosts: [] });
     rig.pump();
     rig.advance(3 * SECOND_US);
     expect(ann.answerTo(n)).to.equal(null);
@@ -632,7 +632,7 @@ describe('§6.2 Consent to use pods', () => {
       owner: ann.peer,
       number: 7,
       taken: [],
-      told: { matters: [matter(proposal)], patterns: [], withdrawals: [], all: null },
+      submitted: { matters: [matter(proposal)], patterns: [], withdrawals: [], all: null },
     });
     rig.pump();
     rig.advance(12 * SECOND_US);

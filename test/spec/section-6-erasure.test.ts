@@ -43,11 +43,11 @@ describe('erasure by operators', () => {
       expect(rig.erase(order)).to.equal('order-unknown');
       const signature = ORDERED + writeDocument(rig.cast, ledgerDocumentShape, order);
       const deletion = { owner: rig.ann.peer, number: 1, signature };
-      expect(outcomeOf(rig.ann.say(POD_DELETE, { deletion, circle: [] }))).to.equal('deletion-unsigned');
+      expect(outcomeOf(rig.ann.say(POD_DELETE, { deletion, knownHosts: [] }))).to.equal('deletion-unsigned');
       rig.tell(
         'host-2',
         POD_METADATA,
-        { law: { pod: rig.ann.podId(), policy: null, deletion, book: NO_CONSENT_LOG }, seq: 1 },
+        { metadata: { pod: rig.ann.podId(), policy: null, deletion, consentLog: NO_CONSENT_LOG }, seq: 1 },
         'host-1',
       );
     }

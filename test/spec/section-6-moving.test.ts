@@ -303,8 +303,8 @@ describe('pod migration', () => {
     const { rig, ann } = stage(['eu/fr', 'eu/fr']);
     const strangers = Array.from({ length: MAX_KNOWN_HOSTS - 2 }, (_, i) => rig.peer(`stranger ${i}`));
     const { pods } = rig.node('host-1');
-    pods!.circle.push(...strangers);
-    ann.send(kinds.POD_DELETE, { deletion: ann.deletion(), circle: [] });
+    pods!.knownHosts.push(...strangers);
+    ann.send(kinds.POD_DELETE, { deletion: ann.deletion(), knownHosts: [] });
     rig.pump();
     const entry = pods!.entries.get(ann.podId())!;
     entry.confirmed.push(...strangers);

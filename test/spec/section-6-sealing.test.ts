@@ -362,7 +362,7 @@ describe('§6.1 Encryption', () => {
       if (kind === kinds.KEYS_DESTROYED && to === rig.peer(two)) rig.crash(two);
       return false;
     };
-    const n = ann.send(kinds.POD_DELETE, { deletion: ann.deletion(), circle: [] }, 8 * SECOND_US);
+    const n = ann.send(kinds.POD_DELETE, { deletion: ann.deletion(), knownHosts: [] }, 8 * SECOND_US);
     rig.pump();
     rig.advance(9 * SECOND_US);
     const acts = rig.sent.slice(from).filter(({ from: who, to }) => who === rig.peer(one) && to < 0);
@@ -370,7 +370,7 @@ describe('§6.1 Encryption', () => {
       if (kind === kinds.DESTROY_KEYS) return ['key'];
       const writes = kind === kinds.STORE ? bodyOf<kinds.Store>({ body }).writes : [];
       return writes.flatMap(({ key, record }) =>
-        record === null ? [`no ${key.split('/')[0]}`] : record.podLaw?.deletion ? ['tombstone'] : [],
+        record === null ? [`no ${key.split('/')[0]}`] : record.podMetadata?.deletion ? ['tombstone'] : [],
       );
     });
     expect(reported).to.deep.equal(['tombstone', 'key', 'no pod']);

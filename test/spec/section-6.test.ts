@@ -180,9 +180,9 @@ describe('§6 Data sovereignty', () => {
     };
     const tell = (version: number): void => {
       const policy = signPolicy(rig.cast, ann.peer, 1, version);
-      const metadata = { pod: ann.podId(), policy, deletion: null, book: EMPTY_CONSENT_LOG };
+      const metadata = { pod: ann.podId(), policy, deletion: null, consentLog: EMPTY_CONSENT_LOG };
       const id = { origin: other, n: version };
-      rig.deliver(envelopeOf(kinds.POD_METADATA, other, host, { law: metadata, seq: version }, id));
+      rig.deliver(envelopeOf(kinds.POD_METADATA, other, host, { metadata, seq: version }, id));
       rig.pump();
     };
     const confirmed = (): number[] =>
@@ -383,7 +383,7 @@ describe('§6 Data sovereignty', () => {
     rig.advance(5 * SECOND_US);
     const sent = rig.sent.length;
     const forged = { ...ann.deletion(), signature: ann.deletion(2).signature };
-    const refused = bodyOf<kinds.Refused>(ann.say(kinds.POD_DELETE, { deletion: forged, circle: [] }));
+    const refused = bodyOf<kinds.Refused>(ann.say(kinds.POD_DELETE, { deletion: forged, knownHosts: [] }));
     expect(inEnglish([refused.code, refused.detail])).to.deep.equal([
       NOT_ADMITTED,
       'the owner has not signed the deletion',

@@ -205,7 +205,7 @@ describe('§8.1 Earned trust', () => {
       );
       expect(sent.length).to.be.above(0);
       const { index } = rig.node('front');
-      expect(index!.book!.speakers.has(rig.peer('compute-1'))).to.equal(false);
+      expect(index!.trustLog!.speakers.has(rig.peer('compute-1'))).to.equal(false);
       expect(rig.node('front').refusals[REFUSAL_FORGED]).to.be.above(0);
     });
 
@@ -367,7 +367,7 @@ describe('§8.1 Earned trust', () => {
         hopsLeft: 1,
       };
       rig.deliver(envelopeOf(kinds.TESTIMONY, speaker, self, body));
-      expect([index.book, rig.node('front').refusals[REFUSAL_FORGED]]).to.deep.equal([null, 1]);
+      expect([index.trustLog, rig.node('front').refusals[REFUSAL_FORGED]]).to.deep.equal([null, 1]);
       const auditor = rig.peer('auditor');
       const real = { ...own, auditor, fromWallUs: WALL_START_US, untilWallUs: WALL_START_US + DAY_US };
       const sound = { ...real, signature: rig.cast.sign(auditor, hashAudit(rig.cast, real)) };
@@ -388,7 +388,7 @@ describe('§8.1 Earned trust', () => {
       rig.boot('second');
       rig.pump();
       rig.advance(30 * SECOND_US);
-      const [one, other] = ['front', 'second'].map((name) => rig.node(name).index!.book);
+      const [one, other] = ['front', 'second'].map((name) => rig.node(name).index!.trustLog);
       expect(other?.speakers).to.deep.equal(one!.speakers);
     });
   });

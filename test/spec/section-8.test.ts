@@ -201,7 +201,7 @@ describe('§8 Trust and governance', () => {
       for (let n = 1; n <= 10; n++) expect(ask(rig, n, 2)).to.equal(null);
       const refused = ask(rig, 11, 2)!;
       expect(ERROR_CODES[refused.code]).to.equal('OVERLOADED');
-      expect(refused.struck.map(({ reason }) => reason)).to.deep.equal([REJECTED_RATE_LIMIT]);
+      expect(refused.rejected.map(({ reason }) => reason)).to.deep.equal([REJECTED_RATE_LIMIT]);
       expect(refused.retryAfterUs).to.be.within(1, DEFAULT_PARAMETERS.publicEveryUs);
       rig.isInferring = false;
       rig.advance(refused.retryAfterUs);

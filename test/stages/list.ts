@@ -57,7 +57,7 @@ export const STAGES: readonly Stage[] = [
       'core/{economy/*/properties,node/reachable-state-properties,requests/outcome-properties}.test.ts',
       'core/{economy/settlement/settlement,governance/councils/council,models/relay}.test.ts',
       'determinism/{checkpoint,compare,part-threads,partition,wording}.test.ts',
-      'docs/{api-reference,residency-study,serving-examples,studies,study-figures,tutorial}.test.ts',
+      'docs/{api-reference,api-surface,residency-study,serving-examples,studies,study-figures,tutorial}.test.ts',
       '{fuzz,scenarios}/*.test.ts',
       'sim/{aggregate,checks,conform,extensions,faults,fuzz,generators,invariants}/**/*.test.ts',
       'sim/{devices/queueing,record/council-figures}.test.ts',

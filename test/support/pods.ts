@@ -210,7 +210,7 @@ export class PodOwner {
     more: object = {},
     waitUs?: number,
   ): Envelope | null {
-    const body = { owner, number: 1, told: { ...EMPTY_CONSENT_LOG, ...reported }, taken: [], ...more };
+    const body = { owner, number: 1, submitted: { ...EMPTY_CONSENT_LOG, ...reported }, taken: [], ...more };
     return this.say(kinds.POD_CONSENT, body, waitUs);
   }
 
@@ -223,7 +223,7 @@ export class PodOwner {
   }
 
   delete(number = 1, waitUs?: number): Envelope | null {
-    return this.say(kinds.POD_DELETE, { deletion: this.deletion(number), circle: [] }, waitUs);
+    return this.say(kinds.POD_DELETE, { deletion: this.deletion(number), knownHosts: [] }, waitUs);
   }
 }
 

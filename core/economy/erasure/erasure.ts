@@ -132,7 +132,7 @@ function onErase(step: ErasureStep, target: Target, envelope: Envelope): void {
   if (pods.works.size >= node.config.parameters.maxPodRequests)
     return refuse(step, envelope, podError(OVERLOADED, because('host-request-limit')));
   watchClock(step, pods);
-  const known = pods.entries.get(podIdOf(node.pure, target.owner, target.number))?.law.deletion ?? null;
+  const known = pods.entries.get(podIdOf(node.pure, target.owner, target.number))?.metadata.deletion ?? null;
   const problem = known === null ? pollHosts(step, pods, target) : null;
   if (problem !== null) return refuse(step, envelope, problem);
   startErasure(
@@ -149,7 +149,9 @@ function pollHosts(step: ErasureStep, pods: PodHost, target: Target): PodError |
   const { node, now } = step;
   const own = findObjection(node, now, target);
   if (own !== null) return podError(NO_ELIGIBLE_NODE, own);
-  const others = pods.circle.filter((host) => host !== node.self && !isGoneHost(node, pods.majority, host));
+  const others = pods.knownHosts.filter(
+    (host) => host !== node.self && !isGoneHost(node, pods.majority, host),
+  );
   const { votes } = currentPoll(step, target);
   const agreed = others.filter((host) => {
     const vote = votes.get(host);

@@ -38,7 +38,7 @@ export function findObjection(node: Node, now: Now, target: Target): Reason | nu
   if (noticeLeftUs(node, now, notice) > 0) return because('notice-running');
   if (pods.isQuarantined) return because('quarantined');
   if (!hasLease(node, pods, now)) return because('policy-unconfirmed');
-  const metadata = pods.entries.get(podIdOf(pure, owner, number))?.law;
+  const metadata = pods.entries.get(podIdOf(pure, owner, number))?.metadata;
   if (!metadata?.policy) return because('unknown-pod');
   const isNamed =
     order.pod === null ? metadata.policy.terms.sinceWallUs <= order.wallUs : order.pod === number;

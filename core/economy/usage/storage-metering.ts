@@ -70,12 +70,7 @@ function countPods(step: StorageStep): void {
   else step.state = { day, after: entries.at(-1)!.pod, nextUs: now.monoUs + PAUSE_US };
 }
 
-function countPod(
-  step: StorageStep,
-  { pod, law: metadata, copy }: PodEntry,
-  day: number,
-  wallUs: number,
-): void {
+function countPod(step: StorageStep, { pod, metadata, copy }: PodEntry, day: number, wallUs: number): void {
   const { node } = step;
   const bytes = bytesOf(copy);
   const subscriber = metadata.policy?.terms.owner;

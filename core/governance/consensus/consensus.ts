@@ -81,7 +81,7 @@ export interface ConsensusInput {
 }
 
 export interface Progress {
-  readonly closing: ConsensusState;
+  readonly consensus: ConsensusState;
   /** The decided entry and the precommits that prove it. */
   readonly decided: { readonly entry: string; readonly votes: readonly Vote[] } | null;
   /** The operators to ask for their round and documents during recovery. */
@@ -135,7 +135,7 @@ export function advanceHeight(before: ConsensusState, input: ConsensusInput, now
   const carried = groups.carried(true).find(({ entry }) => input.isValid(entry) === true);
   if (carried !== undefined) {
     const decided = { entry: carried.entry, votes: groups.proofOf(carried.round, carried.entry) };
-    return { closing: before, decided, ask: [], wakeAtUs: NEVER_US };
+    return { consensus: before, decided, ask: [], wakeAtUs: NEVER_US };
   }
   const consensus: Draft = { ...before };
   recover(consensus, input, groups);
@@ -149,7 +149,7 @@ export function advanceHeight(before: ConsensusState, input: ConsensusInput, now
   dropSigned(consensus, input);
   const { stepEndsUs, roundEndsUs } = consensus;
   const wakeAtUs = isDeciding ? Math.min(stepEndsUs ?? NEVER_US, roundEndsUs ?? NEVER_US) : NEVER_US;
-  return { closing: consensus, decided: null, ask: operatorsToAsk(consensus, input, groups), wakeAtUs };
+  return { consensus, decided: null, ask: operatorsToAsk(consensus, input, groups), wakeAtUs };
 }
 
 /** Rounds run only if a valid entry exists. Otherwise one Byzantine vote would keep all validators busy forever. */

@@ -105,9 +105,9 @@ export function fillSeats(
 
   const vacant = seats.flatMap((one, i) => (one === undefined ? [i + 1] : []));
   return elected.map((place, order) => {
-    const { name, subject, teller: validator } = candidates[place];
+    const { name, subject, validator } = candidates[place];
     const seat = `${region}.${vacant[order]}@${terms.height} ${name}`.trimEnd();
-    const change = { what: numberOfChange('seat'), name: seat, value: null, subject, teller: validator };
+    const change = { what: numberOfChange('seat'), name: seat, value: null, subject, validator };
     return { ...terms, change, untilWallUs: untilWallUs(order) };
   });
 }

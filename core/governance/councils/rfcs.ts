@@ -88,10 +88,10 @@ function findDeclarationError(pure: Pure, chain: Chain, proposal: Proposal, wall
 
 /** Returns the cluster that a node represents in the council, if any. */
 export function clusterOf({ effects, council, seats }: Rules, node: Peer): string | undefined {
-  if (council !== null) return seats.find(({ teller: validator }) => validator === node)?.place;
+  if (council !== null) return seats.find(({ validator }) => validator === node)?.place;
   return [...effects.values()]
     .map(({ change }) => change)
-    .find((one) => one.teller === node && isCounted(one))?.name;
+    .find((one) => one.validator === node && isCounted(one))?.name;
 }
 
 function isCounted({ what, value }: Change): boolean {
@@ -176,7 +176,7 @@ export function enact({ rfcs, rules, effects, wallUs }: Chain): Pick<Chain, 'rfc
   const complete = [...rfcs].filter(([, rfc]) => !rfc.isInForce && isComplete(rfc, rules, wallUs));
   if (complete.length === 0) return null;
   const inForce = complete.map(([name, { decision, height }]): Effect => ({
-    change: { what: numberOfChange('protocol'), name, value: 1, subject: null, teller: null },
+    change: { what: numberOfChange('protocol'), name, value: 1, subject: null, validator: null },
     decision,
     height,
     fromWallUs: wallUs,

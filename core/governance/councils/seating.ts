@@ -58,6 +58,6 @@ export function isElectionProven(state: Scopes, chain: Chain, proposal: Proposal
 }
 
 function isSame(one: Change, other: Change): boolean {
-  const isSameValidator = one.subject === other.subject && one.teller === other.teller;
+  const isSameValidator = one.subject === other.subject && one.validator === other.validator;
   return isSameValidator && one.what === other.what && one.name === other.name && one.value === other.value;
 }

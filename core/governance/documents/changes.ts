@@ -1,8 +1,8 @@
-import { integer, optional, peer, record, text, upTo, type Of } from '../../kernel/shape.ts';
+import { integer, optional, peer, record, text, upTo, type Of, inJsonAs } from '../../kernel/shape.ts';
 
 /** The kinds of change that a proposal can make. Indices are stored, so never reorder or reuse them. */
 export const CHANGES = [
-  /** Adds or removes the operator `subject`. `teller` is its validator node, and `value` that node's boot count. */
+  /** Adds or removes the operator `subject`. `validator` is its validator node, and `value` that node's boot count. */
   'admit-operator',
   'remove-operator',
   /** Admitting a node needs `value` operator signatures. */
@@ -25,7 +25,7 @@ export const CHANGES = [
   'limit',
   /** Bans the node `subject` despite its certificate (0), or lifts the ban (1). */
   'node',
-  /** In a region: `subject`, controlled by organisation `name`, stands for the council with validator `teller`. */
+  /** In a region: `subject`, controlled by organisation `name`, stands for the council with validator `validator`. */
   'stand',
   /** Seats `subject`. `name` is e.g. `eu.2@17 acme`: the seat, the region's decision number and the member's organisation. */
   'seat',
@@ -38,7 +38,7 @@ export const CHANGES = [
   /** In a council: signs off protocol capability `name` (1), or withdraws it (0). See rfcs.ts. */
   'protocol',
   /**
-   * In a council: adds (1) or removes (0) cluster `name`, represented by node `teller`, in the count of ready clusters.
+   * In a council: adds (1) or removes (0) cluster `name`, represented by node `validator`, in the count of ready clusters.
    * In an appointed council, this also adds or removes the cluster's seat, which `subject` holds.
    */
   'cluster',
@@ -65,7 +65,7 @@ export const changeShape = record({
   name: text(256),
   value: optional(integer),
   subject: optional(peer),
-  teller: optional(peer),
+  validator: inJsonAs('teller', optional(peer)),
 });
 export type Change = Readonly<Of<typeof changeShape>>;
 

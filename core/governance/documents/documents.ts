@@ -10,6 +10,7 @@ import {
   upTo,
   type Of,
   type Shape,
+  inJsonAs,
 } from '../../kernel/shape.ts';
 import { MAX_OPERATORS, operatorSignatureShape } from '../../schema/admission-documents.ts';
 import { changeShape } from './changes.ts';
@@ -28,13 +29,13 @@ export const MAX_OPTIONS = 16;
 const MAX_EVIDENCE = 2 * MAX_OPERATORS;
 
 /** An operator's validator. It needs no consensus recovery during `boot`, the boot in which it was appointed. */
-const seatShape = record({ operator: peer, teller: peer, boot: integer });
+const seatShape = record({ operator: peer, validator: inJsonAs('teller', peer), boot: integer });
 
 /** The scope in which a cluster's own operators decide. See scopes.ts for the others. */
 export const CLUSTER = 'cluster';
 
 const councilShape = record({
-  /** The cluster of each founding seat, in the order of `tellers`. */
+  /** The cluster of each founding seat, in the order of `validators`. */
   clusters: list(text(64), MAX_OPERATORS),
   /** The number of seats that review a model version, and of implementations that an RFC needs. */
   reviewers: upTo(MAX_OPERATORS),
@@ -48,7 +49,7 @@ const charterTerms = {
   /** Hash of the cluster's genesis record, or '' for other scopes. */
   genesis: documentId,
   wallUs: integer,
-  tellers: list(seatShape, MAX_OPERATORS),
+  validators: inJsonAs('tellers', list(seatShape, MAX_OPERATORS)),
   tracks: list(trackShape, MAX_TRACKS),
 };
 export const charterTermsShape = record({ ...charterTerms, council: addedField(councilShape) });
@@ -100,7 +101,7 @@ export type Delegation = Readonly<Of<typeof delegationShape>>;
 const appointmentTerms = {
   chain: documentId,
   operator: peer,
-  teller: peer,
+  validator: inJsonAs('teller', peer),
   boot: integer,
   /** The highest version wins. */
   version: integer,

@@ -17,7 +17,7 @@ import type { Chain } from './chain.ts';
  */
 export function findOtherSeat(chain: Chain, operator: Peer, validator: Peer): Seat | undefined {
   for (let { rules } = chain; ; rules = rulesAt(chain, chain.effects, rules.untilWallUs)) {
-    const seat = rules.seats.find((one) => one.teller === validator && one.operator !== operator);
+    const seat = rules.seats.find((one) => one.validator === validator && one.operator !== operator);
     if (seat !== undefined || rules.untilWallUs >= NEVER_US) return seat;
   }
 }
@@ -27,8 +27,8 @@ export function selectAppointments(chain: Chain, received: readonly Appointment[
   const selected: Appointment[] = [];
   for (const { operator } of chain.rules.seats) {
     const known = chain.appointed.get(operator)?.version ?? 0;
-    const isFree = ({ teller: validator }: Appointment): boolean =>
-      selected.every((one) => one.teller !== validator) &&
+    const isFree = ({ validator }: Appointment): boolean =>
+      selected.every((one) => one.validator !== validator) &&
       findOtherSeat(chain, operator, validator) === undefined;
     const latest = received
       .filter((one) => one.operator === operator && one.version > known)

@@ -67,7 +67,7 @@ export interface Chain extends Founding {
 
 /** Validates a charter, and returns the error or null. Outside a cluster, the charter itself names the operators. */
 export function findCharterError(pure: Pure, genesis: Genesis, charter: Charter): Reason | null {
-  const { scope, tellers: validators, tracks, signatures } = charter;
+  const { scope, validators, tracks, signatures } = charter;
   const isOwn = isOfCluster(charter);
   const operators = isOwn ? genesis.operators : [...new Set(validators.map(({ operator }) => operator))];
   if (!isOwn || charter.council !== null) {
@@ -79,7 +79,7 @@ export function findCharterError(pure: Pure, genesis: Genesis, charter: Charter)
   if (charter.genesis !== (isOwn ? genesisHash(pure, genesis) : '')) return because('charter-other-cluster');
   const isComplete =
     validators.length === operators.length && operators.every((one) => hasValidator(charter, one));
-  const isShared = new Set(validators.map(({ teller: validator }) => validator)).size < validators.length;
+  const isShared = new Set(validators.map(({ validator }) => validator)).size < validators.length;
   if (operators.length === 0 || !isComplete || isShared) return because('validator-shared');
   if (tracks.length === 0) return because('no-tracks');
   for (const track of tracks) {
@@ -91,7 +91,7 @@ export function findCharterError(pure: Pure, genesis: Genesis, charter: Charter)
   return signers === operators.length ? null : because('charter-signatures', signers, operators.length);
 }
 
-function hasValidator({ tellers: validators }: Charter, one: Peer): boolean {
+function hasValidator({ validators }: Charter, one: Peer): boolean {
   return validators.some(({ operator }) => operator === one);
 }
 

@@ -83,9 +83,9 @@ const IMPLEMENTATION = /^[a-z][a-z0-9-]{0,31} [^ ]{1,64} [^ ]+$/;
 
 /** The validation for each kind of change. `deciding` is the name of the proposal's track. */
 const ERRORS: Record<ChangeName, (change: Change, rules: Rules, deciding: string) => Reason | null> = {
-  'admit-operator'({ subject, teller: validator, value }, { seats }) {
+  'admit-operator'({ subject, validator, value }, { seats }) {
     if (subject === null || validator === null || value === null) return because('expected-operator');
-    if (seats.some((seat) => seat.teller === validator)) return because('validator-taken');
+    if (seats.some((seat) => seat.validator === validator)) return because('validator-taken');
     return seats.some(({ operator }) => operator === subject) ? because('already-operator') : null;
   },
   'remove-operator'(change, rules) {
@@ -142,12 +142,12 @@ const ERRORS: Record<ChangeName, (change: Change, rules: Rules, deciding: string
     const isPossible = value === null || (value >= range.least && value <= range.most);
     return isPossible ? null : because('out-of-range', name, range.least, range.most);
   },
-  stand({ subject, teller: validator }, { seats }) {
+  stand({ subject, validator }, { seats }) {
     if (subject === null || validator === null) return because('expected-candidate');
     return seats.some(({ operator }) => operator === subject) ? null : because('candidate-outside-region');
   },
   seat(change, rules) {
-    if (change.subject === null || change.teller === null) return because('expected-elected');
+    if (change.subject === null || change.validator === null) return because('expected-elected');
     if (isControllerFull(change, rules)) return because('seat-limit', SEATS_OF_CONTROLLER);
     return findStaleSeatError(change, rules);
   },
@@ -162,7 +162,7 @@ const ERRORS: Record<ChangeName, (change: Change, rules: Rules, deciding: string
     return isInForce && change.value === 1 ? because('capability-exists') : isSwitch(change);
   },
   cluster(change, rules) {
-    const { name, teller: validator, value } = change;
+    const { name, validator, value } = change;
     if (value === 1 && rules.council !== null) return findHolderError(change, rules);
     if (value === 1 && validator === null) return because('expected-representative');
     const isTaken = clusterOf(rules, validator ?? NOBODY) !== undefined;

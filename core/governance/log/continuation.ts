@@ -28,7 +28,7 @@ import { findOtherSeat } from './appointments.ts';
 import { openDocumentsOf, type Archive } from './archive.ts';
 import { quorumOfChain, rosterOf, type Chain } from './chain.ts';
 
-export type NewSeat = Pick<Appointment, 'operator' | 'teller' | 'boot'>;
+export type NewSeat = Pick<Appointment, 'operator' | 'validator' | 'boot'>;
 
 export function isContinuation({ continuedWallUs }: Entry): boolean {
   return continuedWallUs !== null;
@@ -38,12 +38,14 @@ export function isContinuation({ continuedWallUs }: Entry): boolean {
 export function makeContinuation(chain: Chain, seats: readonly NewSeat[], wallUs: number): Entry | null {
   const appointments = chain.electorate.flatMap(({ operator }): Appointment[] => {
     const seat = seats.find((one) => one.operator === operator);
-    if (seat === undefined || findOtherSeat(chain, operator, seat.teller) !== undefined) return [];
+    if (seat === undefined || findOtherSeat(chain, operator, seat.validator) !== undefined) return [];
     // Clients use the time as the version, so this supersedes appointments that the lost validators left unrecorded.
     const version = Math.max(Math.floor(wallUs / MS_US), (chain.appointed.get(operator)?.version ?? 0) + 1);
-    return [{ chain: chain.id, operator, teller: seat.teller, boot: seat.boot, version, signature: '' }];
+    return [
+      { chain: chain.id, operator, validator: seat.validator, boot: seat.boot, version, signature: '' },
+    ];
   });
-  const nodes = new Set(appointments.map(({ teller: validator }) => validator));
+  const nodes = new Set(appointments.map(({ validator }) => validator));
   if (!isOfCluster(chain.charter) || nodes.size < seats.length || nodes.size < quorumOfChain(chain))
     return null;
   return { ...rosterOf(chain, appointments), continuedWallUs: wallUs };
@@ -128,6 +130,6 @@ export function isContinuedBy({ decisions }: Archive, node: Peer, bootCount: num
   return decisions.some(
     ({ entry }) =>
       isContinuation(entry) &&
-      entry.appointments.some(({ teller: validator, boot }) => validator === node && boot === bootCount),
+      entry.appointments.some(({ validator, boot }) => validator === node && boot === bootCount),
   );
 }

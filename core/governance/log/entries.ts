@@ -156,8 +156,8 @@ function sortCanonically<T extends { readonly operator: Peer }>(
 export function makeRoster(chain: Chain, received: readonly Appointment[]): Entry | null {
   const appointments = chain.rules.seats.flatMap(({ operator }) => {
     const known = chain.appointed.get(operator)?.version ?? 0;
-    const isTaken = ({ teller: validator }: Appointment): boolean =>
-      chain.rules.seats.some((seat) => seat.teller === validator && seat.operator !== operator);
+    const isTaken = ({ validator }: Appointment): boolean =>
+      chain.rules.seats.some((seat) => seat.validator === validator && seat.operator !== operator);
     const newer = received.filter((one) => one.operator === operator && one.version > known && !isTaken(one));
     return newer.sort((left, right) => right.version - left.version).slice(0, 1);
   });
@@ -192,7 +192,8 @@ export function isSignedByValidator<S extends 'poll' | 'offer' | 'vote' | 'posit
 ): boolean {
   const seat = seatOf(chain, document.operator);
   return (
-    seat !== undefined && pure.verify(seat.teller, nameOf(pure, sort, document as never), document.signature)
+    seat !== undefined &&
+    pure.verify(seat.validator, nameOf(pure, sort, document as never), document.signature)
   );
 }
 

@@ -97,8 +97,8 @@ function isByVoter({ electorate }: Chain, { operator }: { readonly operator: Pee
 /** Includes former operators, because a resolution may concern an old entry. */
 function hasBeenOperator({ charter, effects }: Chain, { operator }: { readonly operator: Peer }): boolean {
   return (
-    charter.tellers.some((seat) => seat.operator === operator) ||
-    effects.some(({ change }) => change.subject === operator && change.teller !== null)
+    charter.validators.some((seat) => seat.operator === operator) ||
+    effects.some(({ change }) => change.subject === operator && change.validator !== null)
   );
 }
 

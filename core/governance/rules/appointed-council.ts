@@ -57,23 +57,20 @@ export function findMinorityError({ name, yesPpm }: Track): Reason | null {
 }
 
 /** Validates a change that gives a cluster a seat, or gives its seat a new holder. */
-export function findHolderError(
-  { name, subject, teller: validator }: Change,
-  { seats }: Rules,
-): Reason | null {
+export function findHolderError({ name, subject, validator }: Change, { seats }: Rules): Reason | null {
   if (subject === null || validator === null) return because('expected-operator');
   if (!CLUSTER_NAME.test(placeOfSeat(name))) return because('cluster-name-spaces');
   const others = seats.filter(({ place }) => place !== placeOfSeat(name));
   if (others.length >= MAX_OPERATORS) return because('out-of-range', 'seats', 1, MAX_OPERATORS);
   if (others.some(({ operator }) => operator === subject)) return because('council-clusters');
-  return others.some((seat) => seat.teller === validator) ? because('validator-taken') : null;
+  return others.some((seat) => seat.validator === validator) ? because('validator-taken') : null;
 }
 
 /** Returns true if a seat's own validator reports a new holder, or its cluster's departure. The last seat stays. */
 export function isSeatReport(rules: Rules, { author, changes }: Proposal): boolean {
   const [change] = changes;
   const seat = rules.seats.find(({ place }) => place === placeOfSeat(change.name));
-  if (changes.length > 1 || seat?.teller !== author) return false;
+  if (changes.length > 1 || seat?.validator !== author) return false;
   if (CHANGES[change.what] === 'recall') return rules.seats.length > 1;
-  return change.teller === author && findHolderError(change, rules) === null;
+  return change.validator === author && findHolderError(change, rules) === null;
 }

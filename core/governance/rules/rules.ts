@@ -22,7 +22,7 @@ export interface Effect {
 /** An operator and its validator. */
 export interface Seat {
   readonly operator: Peer;
-  readonly teller: Peer;
+  readonly validator: Peer;
   readonly boot: number;
   readonly votesFromWallUs: number;
   /** The council seat, e.g. `eu.2` or `france`, or '' outside a council. */
@@ -60,9 +60,9 @@ export function rulesAt(
   wallUs: number,
 ): Rules {
   const rules = {
-    seats: charter.tellers.map(({ operator, teller: validator, boot }, place): Seat => ({
+    seats: charter.validators.map(({ operator, validator, boot }, place): Seat => ({
       operator,
-      teller: validator,
+      validator,
       boot,
       votesFromWallUs: 0,
       place: charter.council?.clusters[place] ?? seatAt(charter.scope, place),
@@ -94,15 +94,15 @@ export function rulesAt(
 function withValidators(seats: readonly Seat[], appointed: Founding['appointed']): Seat[] {
   const orderOf = ({ operator }: Seat): number => appointed.get(operator)?.order ?? -1;
   const counted = seats.map((seat) => {
-    const { teller: validator, boot } = appointed.get(seat.operator) ?? seat;
-    return { ...seat, teller: validator, boot };
+    const { validator, boot } = appointed.get(seat.operator) ?? seat;
+    return { ...seat, validator, boot };
   });
   return counted.map((seat, place) => {
     const rank = orderOf(seat);
     const isLost = counted.some((other, otherPlace) => {
       const otherRank = orderOf(other);
       const isLater = otherRank > rank || (otherRank === rank && otherPlace > place);
-      return other.teller === seat.teller && isLater;
+      return other.validator === seat.validator && isLater;
     });
     return isLost ? { ...seat, votesFromWallUs: NEVER_US } : seat;
   });
@@ -131,24 +131,30 @@ interface Draft {
 
 /** The changes that modify the governance rules. Other changes affect node configuration; see effects.ts. */
 const APPLY: { readonly [K in ChangeName]?: (rules: Draft, effect: Effect) => void } = {
-  'admit-operator'(rules, { change: { subject, teller: validator, value }, votesFromWallUs }) {
+  'admit-operator'(rules, { change: { subject, validator, value }, votesFromWallUs }) {
     const isKnown = rules.seats.some(({ operator }) => operator === subject);
     if (!isKnown && rules.seats.length < MAX_OPERATORS)
-      rules.seats.push({ operator: subject!, teller: validator!, boot: value!, votesFromWallUs, place: '' });
+      rules.seats.push({
+        operator: subject!,
+        validator: validator!,
+        boot: value!,
+        votesFromWallUs,
+        place: '',
+      });
   },
   'remove-operator'(rules, { change: { subject } }) {
     // Never remove the last operator, because no one could undo it.
     if (rules.seats.length > 1) rules.seats = rules.seats.filter(({ operator }) => operator !== subject);
   },
-  seat(rules, { change: { name, subject, teller: validator }, votesFromWallUs }) {
+  seat(rules, { change: { name, subject, validator }, votesFromWallUs }) {
     const place = placeOfSeat(name);
     // Seats exist only in the council's log, not in the region's.
     if (rules.seats.every((seat) => seat.place === '')) return;
     const others = rules.seats.filter((seat) => seat.place !== place && seat.operator !== subject);
-    if (others.some((seat) => seat.teller === validator)) return;
+    if (others.some((seat) => seat.validator === validator)) return;
     if (rules.council !== null && others.length >= MAX_OPERATORS) return;
     // Boot 0 forces recovery, because this validator may have voted before.
-    const seat = { operator: subject!, teller: validator!, boot: 0, votesFromWallUs, place };
+    const seat = { operator: subject!, validator: validator!, boot: 0, votesFromWallUs, place };
     rules.seats = [...others, seat].sort((left, right) => (left.place < right.place ? -1 : 1));
   },
   recall(rules, { change: { name } }) {

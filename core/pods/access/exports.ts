@@ -15,7 +15,7 @@ export function hasCiphertext({ versions }: PodCopy): boolean {
 }
 
 /** Returns true if a replica has plaintext that its policy now forbids. It is never replicated (R6.1-3, R6.1-4). */
-export function awaitsEncryption({ law: metadata, copy }: PodEntry): boolean {
+export function awaitsEncryption({ metadata, copy }: PodEntry): boolean {
   return metadata.policy?.terms.policy.encryptionRequired === true && !isFullyEncrypted(copy);
 }
 
@@ -40,9 +40,9 @@ export function mayOffer(
   place: PlacementHost | undefined,
   byWallUs: number,
 ): boolean {
-  const rule = placementRuleOf(entry.law);
+  const rule = placementRuleOf(entry.metadata);
   if (pods.isQuarantined) return false;
-  if (rule === null || place === undefined || isDeletedOrExpired(entry, now) || !pods.isCircleStored)
+  if (rule === null || place === undefined || isDeletedOrExpired(entry, now) || !pods.areHostsStored)
     return false;
   const isCurrent = place.region === node.config.manifest.region ? mayRepairInRegion : hasLease;
   return mayHold(rule, place) && (isCurrent(node, pods, now) || now.wallUs < byWallUs);

@@ -90,7 +90,8 @@ export function onKeysListed(step: Step, pods: PodHost, { keys, next }: KeysList
   for (const { pod, keyId } of keys) {
     // This host may have a key for a pod whose metadata it lost or never stored. Other hosts will resend the metadata.
     const entry =
-      pods.entries.get(pod) ?? createEntry(pods, { pod, policy: null, deletion: null, book: NO_CONSENT_LOG });
+      pods.entries.get(pod) ??
+      createEntry(pods, { pod, policy: null, deletion: null, consentLog: NO_CONSENT_LOG });
     addKey(pods, entry, keyId);
   }
   if (next !== 0) {
@@ -99,7 +100,7 @@ export function onKeysListed(step: Step, pods: PodHost, { keys, next }: KeysList
   }
   pods.areKeysListed = true;
   for (const entry of entriesInOrder(pods)) {
-    if (entry.law.deletion === null) continue;
+    if (entry.metadata.deletion === null) continue;
     dropReplica(step, pods, entry);
     if (entry.wanted !== entry.copy && entry.storing === 0) save(step, entry);
   }
@@ -197,7 +198,12 @@ function findKeyError(
     return podError(NOT_READY, because('keys-busy'));
   if (pods.keyAsks.size >= node.config.parameters.maxPodRequests)
     return podError(OVERLOADED, because('key-request-limit'));
-  const rule = placementRuleOf({ pod, policy, deletion: null, book: NO_CONSENT_LOG } as PodEntry['law'])!;
+  const rule = placementRuleOf({
+    pod,
+    policy,
+    deletion: null,
+    consentLog: NO_CONSENT_LOG,
+  } as PodEntry['metadata'])!;
   if (!allowsStorage(rule, region)) return podError(NO_ELIGIBLE_NODE, because('gateway-region'));
   return findDecryptError(node, now, wanted, terms.owner, pod, envelope.from);
 }
@@ -224,11 +230,11 @@ export function sendPodContents(
   const isOwner = address.origin === read.owner;
   const copy = { ...entry.copy!, versions: versionsForOwner(entry.copy!, read) };
   const whole = isOwner
-    ? { policy: entry.law.policy!, copy, keys: [], leftUs: 0 }
+    ? { policy: entry.metadata.policy!, copy, keys: [], leftUs: 0 }
     : readReplyFor(node, pods, now, entry, read, address);
   const isPartial = !isOwner && omitsVersion(entry.copy!, node.self, address);
   const packed = packReply(entry, read, whole, { isOwner, mayBeStale: mayBeStale || isPartial, strayWrites });
-  const rounds = (address.attempt - 1) / pods.circle.length;
+  const rounds = (address.attempt - 1) / pods.knownHosts.length;
   const found = setKeylessAside(entry, read, packed, rounds, isOwner);
   const needed = keysOf(found.copy);
   const next = needed.find((keyId) => !wrapped.some((key) => key.keyId === keyId));
@@ -261,7 +267,7 @@ export function sendPodContents(
   }
   const detail = isFull ? because('key-request-limit') : because('key-not-received');
   const code = isFull ? OVERLOADED : NO_CAPABLE_NODE;
-  replyTo(step, address, REFUSED, { code, retryAfterUs: 500_000, detail, struck: [] });
+  replyTo(step, address, REFUSED, { code, retryAfterUs: 500_000, detail, rejected: [] });
 }
 
 /** Sends the pod's keys to the target hosts that have not acknowledged them. */
@@ -280,10 +286,10 @@ export function pushKeys(
     const other = entry.others.get(peer);
     const lacking = entry.keys.filter((keyId) => other === undefined || !other.keys.includes(keyId));
     const wasSentRecently =
-      other !== undefined && other.keyToldUs > 0 && now.monoUs - other.keyToldUs < RETRY_US;
+      other !== undefined && other.keyReportedUs > 0 && now.monoUs - other.keyReportedUs < RETRY_US;
     if (!mayHaveKey(place) || lacking.length === 0 || wasSentRecently) continue;
     if (!mayExport(node, pods, entry, now, place, byWallUs)) continue;
-    entry.others.set(peer, { ...(other ?? createReplicaPeer()), keyToldUs: now.monoUs });
+    entry.others.set(peer, { ...(other ?? createReplicaPeer()), keyReportedUs: now.monoUs });
     countOffers(pods, peer, 1);
     for (const keyId of lacking) {
       if (pods.keyAsks.size >= node.config.parameters.maxPodRequests) return;
@@ -309,9 +315,9 @@ export function onPodKeyCopy(step: Step, pods: PodHost, envelope: Envelope<typeo
   const { node, now } = step;
   const { policy, key, byWallUs } = envelope.body;
   const pod = podIdOf(node.pure, policy.terms.owner, policy.terms.number);
-  const entry = learnMetadata(step, pods, { pod, policy, deletion: null, book: NO_CONSENT_LOG });
+  const entry = learnMetadata(step, pods, { pod, policy, deletion: null, consentLog: NO_CONSENT_LOG });
 
-  const rule = entry === null ? null : placementRuleOf(entry.law);
+  const rule = entry === null ? null : placementRuleOf(entry.metadata);
   const own = ownPlace(node, now);
   const isAsked = byWallUs > 0 && now.wallUs < byWallUs + WALL_SKEW_BOUND_US;
   const isWelcome =
@@ -354,8 +360,8 @@ function acknowledgeKeys(
   keeping: number,
 ): void {
   const keys = [...(entry?.keys ?? [])];
-  const metadata = keeping === KEPT ? null : (entry?.law ?? null);
-  replyTo(step, address, POD_KEPT, { pod, revision: 0, keeping, keys, law: metadata });
+  const metadata = keeping === KEPT ? null : (entry?.metadata ?? null);
+  replyTo(step, address, POD_KEPT, { pod, revision: 0, keeping, keys, metadata });
 }
 
 /** Handles the result of creating or importing a key. A key id of 0 means that the key could not be stored. */
@@ -379,7 +385,7 @@ export function onKeyStored(step: Step, pods: PodHost, { n, body }: Envelope<typ
     pods.keyAsks.delete(waiting);
     if (keyId !== 0) askWrap(step, pods, { ...one, what: KEY_FOR_GATEWAY, keyId });
     else {
-      const refused = { retryAfterUs: 0, ...diskError(DISK_FULL), struck: [] };
+      const refused = { retryAfterUs: 0, ...diskError(DISK_FULL), rejected: [] };
       replyTo(step, one, REFUSED, refused);
     }
   }
@@ -394,7 +400,7 @@ export function onWrapped(step: Step, pods: PodHost, { n, body }: Envelope<typeo
   const { wrapped } = body;
   const entry = pods.entries.get(ask.pod);
   const { keyId, byWallUs } = ask;
-  const isGone = entry === undefined || entry.law.policy === null || isDeletedOrExpired(entry, now);
+  const isGone = entry === undefined || entry.metadata.policy === null || isDeletedOrExpired(entry, now);
   // The key may be damaged. Once this host has forgotten it, other hosts send it again.
   if (wrapped === null && !isGone) callKeysDevice(step, VERIFY_KEYS, { pod: ask.pod, keys: [keyId] });
   if (ask.what === KEY_FOR_HOST) {
@@ -403,13 +409,13 @@ export function onWrapped(step: Step, pods: PodHost, { n, body }: Envelope<typeo
     if (place === undefined || !mayHaveKey(place)) return;
     if (!mayExport(node, pods, entry, now, place, byWallUs)) return;
     replyTo(step, ask, POD_KEY_COPY, {
-      policy: entry.law.policy!,
+      policy: entry.metadata.policy!,
       key: { keyId, wrapped },
       byWallUs,
     });
   } else if (isGone || wrapped === null) {
     const { code, detail } = isGone ? GONE : podError(NOT_READY, because('key-wrap-failed'));
-    replyTo(step, ask, REFUSED, { code, retryAfterUs: 500_000, detail, struck: [] });
+    replyTo(step, ask, REFUSED, { code, retryAfterUs: 500_000, detail, rejected: [] });
   } else if (ask.what === KEY_FOR_GATEWAY)
     replyTo(step, ask, POD_KEY_GIVEN, { pod: ask.pod, key: { keyId, wrapped } });
   else continueRead(step, pods, entry, { ...ask, wrapped: [...ask.wrapped, { keyId, wrapped }] });
@@ -421,7 +427,7 @@ function continueRead(step: Step, pods: PodHost, entry: PodEntry, ask: KeyReques
   const problem = findUseError(step.node, pods, step.now, read, ask, entry, true);
   if (problem === null) sendPodContents(step, pods, entry, ask, read, ask, ask.wrapped);
   else {
-    const refused = { code: problem.code, retryAfterUs: 500_000, detail: problem.detail, struck: [] };
+    const refused = { code: problem.code, retryAfterUs: 500_000, detail: problem.detail, rejected: [] };
     replyTo(step, ask, REFUSED, refused);
   }
 }

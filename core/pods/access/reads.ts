@@ -81,7 +81,7 @@ function checkUse(
   const pod = podIdOf(pure, owner, number);
   const asked = { pod, owner, reader: readerOf(node, read, origin), use, plan, region };
   const spent = isCounted ? [] : (entry?.wanted?.spent ?? []);
-  const consentLog = entry?.law.book ?? EMPTY_CONSENT_LOG;
+  const consentLog = entry?.metadata.consentLog ?? EMPTY_CONSENT_LOG;
   const today = { wallUs: now.wallUs, emergencyUs, voidedWallUs: config.voidedWallUs };
   const verdict = decideUse(pure, today, asked, permission, consentLog, spent);
   if (verdict.failedLock === 0 && node.hooks.isSharingSuspended(node, now, owner, number, asked.reader))
@@ -177,7 +177,7 @@ function authoriseKnownRead(
   if (entry === undefined) return podError(NO_CAPABLE_NODE, because('unknown-pod'));
   if (pods.isQuarantined) return QUARANTINED;
   if (isDeletedOrExpired(entry, now)) return goneError(node, entry, now);
-  const rule = placementRuleOf(entry.law);
+  const rule = placementRuleOf(entry.metadata);
   if (rule === null && entry.copy !== null) return podError(NO_CAPABLE_NODE, because('policy-lost'));
   if (rule === null || entry.copy === null || entry.wanted === null)
     return podError(NO_CAPABLE_NODE, because('no-replica'));
@@ -220,7 +220,7 @@ function findCountError(
     !hasCounterRoom(copy, limits, confirmedTime(pods, now).wallUs - 2 * WALL_SKEW_BOUND_US)
   )
     return capacityError(because('counted-consent-limit'));
-  const holders = hostsSharingLimits(node, pods, now, entry.pod, placementRuleOf(entry.law)!);
+  const holders = hostsSharingLimits(node, pods, now, entry.pod, placementRuleOf(entry.metadata)!);
   const isSpent = limits.some(
     ({ under, most }) => spentAt(copy.spent, under, node.self) >= shareOfLimit(most, holders, node.self),
   );
@@ -318,28 +318,24 @@ export function readReplyFor(
     (version) => receipt === undefined || isNamed(receipt, version),
   );
   const copy = { versions, recent: [], receipts: [], taken: [], spent: [] } as PodFound['copy'];
-  return { policy: entry.law.policy!, copy, keys: [], leftUs: leaseLeftUs(node, pods, now) };
+  return { policy: entry.metadata.policy!, copy, keys: [], leftUs: leaseLeftUs(node, pods, now) };
 }
 
 /** Returns the pod's consent state, filtered for the caller. */
-export function consentStateFor(
-  node: Node,
-  { pod, law: metadata, copy }: PodEntry,
-  asker: Peer,
-): PodConsented {
+export function consentStateFor(node: Node, { pod, metadata, copy }: PodEntry, asker: Peer): PodConsented {
   const owner = metadata.policy?.terms.owner ?? null;
   const none = { pod, receipts: [], taken: [], hasSealed: false };
-  if (owner === null) return { ...none, book: metadata.book };
+  if (owner === null) return { ...none, consentLog: metadata.consentLog };
   const consentLog = visibleLog(
     node.pure,
     owner,
-    withoutVoidPatterns(metadata.book, node.config),
+    withoutVoidPatterns(metadata.consentLog, node.config),
     asker,
-  ) as PodConsented['book'];
-  if (asker !== owner || copy === null) return { ...none, book: consentLog };
+  ) as PodConsented['consentLog'];
+  if (asker !== owner || copy === null) return { ...none, consentLog };
   return {
     pod,
-    book: consentLog,
+    consentLog,
     receipts: copy.receipts,
     taken: copy.taken,
     hasSealed: hasCiphertext(copy),

@@ -29,7 +29,7 @@ export function findWriterError(
   if (entry !== undefined && isDeletedOrExpired(entry, now)) return goneError(node, entry, now);
   const refusal = findPodPolicyError(node.pure, policy);
   if (refusal !== null) return podError(NO_ELIGIBLE_NODE, refusal);
-  if ((entry?.law.policy?.terms.version ?? 0) > policy.terms.version)
+  if ((entry?.metadata.policy?.terms.version ?? 0) > policy.terms.version)
     return podError(NO_ELIGIBLE_NODE, because('policy-outdated'));
   return findLegalHoldError(policy, entry);
 }
@@ -72,12 +72,17 @@ export function findNewPodError(
 /** Merges a write's policy. Returns the pod's entry if this host is the primary, otherwise the error. */
 export function openPod(step: Step, pods: PodHost, pod: string, policy: PodPolicy): PodEntry | PodError {
   const { node, now } = step;
-  const metadata = { pod, policy: policy as PodMetadata['policy'], deletion: null, book: NO_CONSENT_LOG };
+  const metadata = {
+    pod,
+    policy: policy as PodMetadata['policy'],
+    deletion: null,
+    consentLog: NO_CONSENT_LOG,
+  };
   const unpaid = findNewPodError(node, pods, now, metadata, policy.terms.owner);
   if (unpaid !== null) return unpaid;
   const entry = learnMetadata(step, pods, metadata);
   if (entry === null) return capacityError(because('policy-not-accepted'));
-  const rule = placementRuleOf(entry.law);
+  const rule = placementRuleOf(entry.metadata);
   if (rule === null || isDeletedOrExpired(entry, now)) return GONE;
   return findPrimaryError(node, pods, now, pod, rule) ?? entry;
 }

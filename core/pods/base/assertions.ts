@@ -8,7 +8,7 @@ import type { Node } from '../node.ts';
 import { placementRuleOf, type PodEntry } from './state.ts';
 
 /** Asserts that a host may accept a write or a replica of this pod (R6.1-3, R6.1-5). */
-export function assertStorable({ config }: Node, { law: metadata }: PodEntry, now: Now): void {
+export function assertStorable({ config }: Node, { metadata }: PodEntry, now: Now): void {
   if (check === null) return;
   const rule = placementRuleOf(metadata);
   check(
@@ -23,7 +23,7 @@ export function assertStorable({ config }: Node, { law: metadata }: PodEntry, no
 
 /** Asserts that a host may add this version to its replica (R5.3-2, R6.1-4). */
 export function assertNewWrite(
-  { law: metadata, wanted }: PodEntry,
+  { metadata, wanted }: PodEntry,
   { policy: { terms }, notAfterWallUs }: PodWrite,
   { writer, writerBoot, n, wallUs, context }: Version,
 ): void {

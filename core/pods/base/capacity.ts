@@ -32,7 +32,7 @@ export function classOfRequest({ kind, body }: Payload<PodRequestKind>, origin: 
   if (kind === POD_DELETE) return body.deletion.owner === origin ? DELETION : OTHER;
   if (kind === POD_READ) return body.owner === origin ? OWNER_DATA : OTHER;
   if (kind === POD_CONSENT) {
-    const { owner, told: consentLog } = body;
+    const { owner, submitted: consentLog } = body;
     return owner === origin && hasWithdrawal(consentLog) ? RESTRICTION : OTHER;
   }
   if (body.policy.terms.owner !== origin) return OTHER;
@@ -44,8 +44,8 @@ export function classOfOperation({ entries }: PodHost, { what, pod, origin, read
   if (what === DELETING) return DELETION;
   if (what === SETTING_POLICY) return RESTRICTION;
   if (what === WRITING || what === UPLOADING || read?.owner === origin) return OWNER_DATA;
-  const metadata = what === CONSENTING ? entries.get(pod)?.law : undefined;
-  return metadata?.policy?.terms.owner === origin && hasWithdrawal(metadata.book) ? RESTRICTION : OTHER;
+  const metadata = what === CONSENTING ? entries.get(pod)?.metadata : undefined;
+  return metadata?.policy?.terms.owner === origin && hasWithdrawal(metadata.consentLog) ? RESTRICTION : OTHER;
 }
 
 /**

@@ -49,7 +49,7 @@ export const RETRY_US = 500_000;
 export function refuse(step: Step, envelope: Envelope, problem: PodError): void {
   const { code, detail, retryAfterUs = RETRY_US } = problem;
   if (code === NOT_ADMITTED) countRefusal(step.node, REFUSAL_UNADMITTED);
-  reply(step, envelope, REFUSED, { code, retryAfterUs, detail, struck: [] });
+  reply(step, envelope, REFUSED, { code, retryAfterUs, detail, rejected: [] });
 }
 
 /** Returns null if this host is the pod's primary: the first eligible host that is not suspected. */

@@ -41,7 +41,7 @@ class ChangeLog {
 /** Indexes that avoid scanning a host's pods. They are derived data and are not part of any digest. */
 export class PodIndex implements Own {
   /** The changes of metadata and of replicas, named after the field that numbers them. */
-  lawSeq = new ChangeLog();
+  metadataSeq = new ChangeLog();
   inventorySeq = new ChangeLog();
   /** Pod ids by pending write id. */
   private stored = new Map<number, string>();
@@ -72,7 +72,7 @@ export class PodIndex implements Own {
 
   clone(): PodIndex {
     const index = new PodIndex();
-    index.lawSeq = this.lawSeq.clone();
+    index.metadataSeq = this.metadataSeq.clone();
     index.inventorySeq = this.inventorySeq.clone();
     index.stored = new Map(this.stored);
     index.sorted = [...this.sorted];

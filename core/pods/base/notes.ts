@@ -37,14 +37,14 @@ export function notePlacement(
   holders: readonly PlacementHost[],
 ): void {
   const { node, now } = step;
-  const rule = placementRuleOf(entry.law);
+  const rule = placementRuleOf(entry.metadata);
   if (rule === null) return;
   const others = rankHosts(node, entry.pod, placesOf(node, pods.peerHosts, now)).map((place) => ({
     peer: place.peer,
     cluster: place.region,
     reason: placementOf(node, pods, entry, holders, now, rule, place),
   }));
-  let fingerprint = mixInteger(1, entry.law.policy!.terms.version);
+  let fingerprint = mixInteger(1, entry.metadata.policy!.terms.version);
   for (const { peer, reason } of others)
     fingerprint = mixInteger(mixInteger(fingerprint, node.pure.rank(peer)), reason);
   if (fingerprint === entry.placed) return;
@@ -77,7 +77,7 @@ function placementOf(
   return isPresent(node, pods.peerHosts, now, peer) ? kinds.PLACED_LATER : kinds.PLACED_AWAY;
 }
 
-function describeRule({ law: metadata }: PodEntry, { selectors, required }: PlaceRule): Reason {
+function describeRule({ metadata }: PodEntry, { selectors, required }: PlaceRule): Reason {
   const terms = metadata.policy!.terms;
   const regions = because('policy', terms.version, selectors.join(', '));
   const placed = required === null ? regions : because('durable-policy', regions, required);
@@ -108,9 +108,9 @@ export function noteStored(
 }
 
 function reasonGone(node: Node, entry: PodEntry, isOver: boolean): Reason {
-  if (entry.law.deletion !== null) return because('deleted-by-owner');
+  if (entry.metadata.deletion !== null) return because('deleted-by-owner');
   if (isOver) return because('retention-ended');
-  const rule = placementRuleOf(entry.law);
+  const rule = placementRuleOf(entry.metadata);
   if (rule === null) return because('no-policy');
   const { region } = node.config.manifest;
   if (!allowsStorage(rule, region)) return because('host-outside-policy', describeRule(entry, rule), region);
@@ -122,16 +122,16 @@ function reasonGone(node: Node, entry: PodEntry, isOver: boolean): Reason {
 /** Reports, once, a replica that has violated its policy for longer than `podMoveUs` (R6.1-6). */
 export function noteMisplaced(step: Step, entry: PodEntry): void {
   const { node, now } = step;
-  const rule = placementRuleOf(entry.law);
+  const rule = placementRuleOf(entry.metadata);
   const here = { ...ownPlace(node, now), isLeaving: false };
   if (entry.copy === null || rule === null || mayHold(rule, here)) {
     entry.astrayUs = 0;
-    entry.isAstrayTold = false;
+    entry.isAstrayReported = false;
     return;
   }
   if (entry.astrayUs === 0) entry.astrayUs = Math.max(1, now.monoUs);
-  if (entry.isAstrayTold || now.monoUs - entry.astrayUs < node.config.parameters.podMoveUs) return;
-  entry.isAstrayTold = true;
+  if (entry.isAstrayReported || now.monoUs - entry.astrayUs < node.config.parameters.podMoveUs) return;
+  entry.isAstrayReported = true;
   const why = because('replica-outside-policy', describeRule(entry, rule), here.region);
   noteDecision(step, kinds.NOTE_POD_ASTRAY, entry.pod, node.self, why);
 }

@@ -133,7 +133,7 @@ export function hostsSharingLimits(
   const knownPlaces = placesOf(node, pods.peerHosts, now).map((place) =>
     beforeDemotion(node, pods, now, place),
   );
-  const able = pods.circle.flatMap((peer) => {
+  const able = pods.knownHosts.flatMap((peer) => {
     if (hasDeparted(node, peer)) return [];
     const place = knownPlaces.find((one) => one.peer === peer);
     if (place === undefined) return [{ peer, tier: 0 }];

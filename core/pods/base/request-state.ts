@@ -48,7 +48,7 @@ export const operationShape = record({
   version: optional(shared(versionShape)),
   revision: integer,
   /** Identifies a metadata update: the policy version or the hash of a consent update. Otherwise ''. */
-  said: text(128),
+  logHash: text(128),
   /** For a read: the request, the hosts that have not reported their versions, and the reported writes that this host lacks. */
   read: optional(shared(podReadBody)),
   silent: list(peer, MAX_KNOWN_HOSTS),
@@ -59,7 +59,7 @@ export const operationShape = record({
   /** The other hosts that have confirmed. */
   heard: list(peer, MAX_KNOWN_HOSTS),
   /** The policy version to confirm, or for a consent update the metadata sequence number. */
-  lawVersion: integer,
+  metadataVersion: integer,
   majorityUs: integer,
   /** Until this time, an earlier reader may still start using the data. */
   inUseUntilUs: integer,

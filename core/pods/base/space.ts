@@ -4,7 +4,7 @@ import { bytesOf, type PodEntry, type PodHost } from './state.ts';
 
 /** Updates the totals. Call it after every change of an entry's replica, staged chunks or metadata. */
 export function countSpace(pods: PodHost, entry: PodEntry): void {
-  const { law: metadata, copy, wanted, staged } = entry;
+  const { metadata, copy, wanted, staged } = entry;
   let bytes = Math.max(bytesOf(copy), bytesOf(wanted)) + (staged?.reservedBytes ?? 0);
   for (const { reservedBytes } of staged?.uploads ?? []) bytes += reservedBytes;
   charge(pods, entry, -1);

@@ -103,7 +103,7 @@ export function dropPull(pods: PodHost, entry: PodEntry): void {
 export function reclaimStaged({ node, now }: Step, pods: PodHost, entry: PodEntry, isGone: boolean): void {
   const { staged } = entry;
   if (staged === null) return;
-  const rule = placementRuleOf(entry.law);
+  const rule = placementRuleOf(entry.metadata);
   const isForbidden = isGone || rule === null || !mayHold(rule, ownPlace(node, now));
   const uploads = staged.uploads.filter(
     ({ chunks, dueUs }) => !isForbidden && now.monoUs < dueUs && !(rule.isSealed && chunks[0].keyId === 0),

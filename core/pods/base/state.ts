@@ -57,12 +57,12 @@ export const MAX_CORRUPT = 1_024;
 /** Another host's replication state: the local revision that it acknowledged, and the time of the last send. */
 const replicaPeerShape = record({
   revision: integer,
-  toldUs: integer,
+  reportedUs: integer,
   /** The time since which the other host has accepted nothing, or 0 once it has acknowledged the replica. */
   idleUs: integer,
-  /** The pod's keys that the other host has. `keyToldUs` is when a key was last sent to it. */
+  /** The pod's keys that the other host has. `keyReportedUs` is when a key was last sent to it. */
   keys: list(integer, MAX_POD_KEYS),
-  keyToldUs: integer,
+  keyReportedUs: integer,
   /** The local revision that the other host has verified in the current round. */
   verified: integer,
   /** The checksum in its inventory, or '' if it is not known to have an intact replica. */
@@ -74,10 +74,10 @@ const replicaPeerShape = record({
 export function createReplicaPeer(): Of<typeof replicaPeerShape> {
   return {
     revision: 0,
-    toldUs: NEVER_SENT_US,
+    reportedUs: NEVER_SENT_US,
     idleUs: 0,
     keys: [],
-    keyToldUs: 0,
+    keyReportedUs: 0,
     verified: 0,
     print: '',
     sinceN: 0,
@@ -87,7 +87,7 @@ export function createReplicaPeer(): Of<typeof replicaPeerShape> {
 const NEVER_SENT_US = -1_000_000;
 
 /** The time at which a metadata update reached a majority. */
-const spreadShape = record({ said: text(128), sinceUs: integer });
+const spreadShape = record({ logHash: text(128), sinceUs: integer });
 const MAX_SPREAD = 8;
 
 /** The states of a replica's record that could not be loaded: none, kept on disk, due for erasure, being replaced or erased. */
@@ -96,15 +96,15 @@ export const CORRUPT_KEPT = 1;
 export const CORRUPT_RELEASED = 2;
 export const CORRUPT_WRITING = 3;
 
-/** A host's state for one pod: its metadata (`law`) and its replica (`copy`), if any. */
+/** A host's state for one pod: its metadata and its replica (`copy`), if any. */
 const podEntryShape = record({
   pod: podId,
-  law: shared(podMetadataShape),
+  metadata: shared(podMetadataShape),
   /** This host's sequence number for the last metadata change; see lease.ts. */
-  lawSeq: integer,
+  metadataSeq: integer,
   /** Sequence numbers of the stored metadata and of the metadata being written. */
-  storedLawSeq: integer,
-  flyingLawSeq: integer,
+  storedMetadataSeq: integer,
+  storingMetadataSeq: integer,
   /** The replica on disk. `wanted` is its next state, and `writing` the state being written. */
   copy: optional(shared(podCopyShape)),
   wanted: optional(shared(podCopyShape)),
@@ -131,9 +131,9 @@ const podEntryShape = record({
   keys: list(integer, MAX_POD_KEYS),
   minting: integer,
   destroying: integer,
-  /** Since when the replica has violated its policy, or 0. `isAstrayTold` is set once this is reported. */
+  /** Since when the replica has violated its policy, or 0. `isAstrayReported` is set once this is reported. */
   astrayUs: integer,
-  isAstrayTold: flag,
+  isAstrayReported: flag,
   /** Monotonic time until which nodes that read the pod here may still start using it. */
   inUseUntilUs: integer,
   /** Counters that outlive the replica; see counters.ts. */
@@ -174,7 +174,7 @@ const peerHostShape = record({
   /** Send time of the last lease request that the host granted, or -1. */
   grantedUs: integer,
   /** True if the host has sent all its metadata. That grants no lease if the host may have lost some metadata. */
-  hasTold: flag,
+  hasReported: flag,
   askedUs: integer,
   askedN: integer,
   /** True while the host reports that it is in quarantine, and null otherwise. */
@@ -209,20 +209,20 @@ export const podHostShape = record({
   index: own(() => new PodIndex()),
   peerHosts: peerHostsShape,
   /** Every pod host that this host has ever known. The list is stored on disk (R6.2-2). */
-  circle: list(peer, MAX_KNOWN_HOSTS),
+  knownHosts: list(peer, MAX_KNOWN_HOSTS),
   majority: majorityShape,
   /** On a host that started with an empty disk: the seeds of unknown type, each of which could be a forgotten pod host. */
   unheard: list(peer, MAX_SEEDS),
   /** Pod hosts that were dead or had left when this host first heard of them. */
   absent: list(peer, MAX_KNOWN_HOSTS),
-  isCircleStored: flag,
+  areHostsStored: flag,
   /** Pods with unreadable disk records. */
   rotten: list(podId, MAX_CORRUPT),
-  /** Id of the pending write of `circle`, or 0. `circleFlying` is the number of hosts in that write. */
-  circleStoring: integer,
-  circleFlying: integer,
+  /** Id of the pending write of `knownHosts`, or 0. `knownHostsInWrite` is the number of hosts in that write. */
+  knownHostsWrite: integer,
+  knownHostsInWrite: integer,
   seenWallUs: integer,
-  lawSeq: integer,
+  metadataSeq: integer,
   readyUs: integer,
   nextRenewUs: integer,
   nextRepairUs: integer,
@@ -268,16 +268,16 @@ export function createPodHost(node: Pick<Node, 'self'>): PodHost {
     entries: new Map(),
     index: new PodIndex(),
     peerHosts: new Map(),
-    circle: [node.self],
+    knownHosts: [node.self],
     majority: createMajority(['pod-host'], true),
     unheard: [],
     absent: [],
-    isCircleStored: false,
+    areHostsStored: false,
     rotten: [],
-    circleStoring: 0,
-    circleFlying: 0,
+    knownHostsWrite: 0,
+    knownHostsInWrite: 0,
     seenWallUs: 0,
-    lawSeq: 0,
+    metadataSeq: 0,
     readyUs: NEVER_US,
     nextRenewUs: NEVER_US,
     nextRepairUs: NEVER_US,
@@ -308,18 +308,20 @@ export function createPodHost(node: Pick<Node, 'self'>): PodHost {
 }
 
 /** Records when a timed-out metadata update reached a majority, so that a retry can resume from there. */
-export function noteMajorityReached(entry: PodEntry, { said, majorityUs: sinceUs }: Operation): void {
-  if (said === '' || sinceUs === 0) return;
-  entry.spread = [...entry.spread.filter((one) => one.said !== said), { said, sinceUs }].slice(-MAX_SPREAD);
+export function noteMajorityReached(entry: PodEntry, { logHash, majorityUs: sinceUs }: Operation): void {
+  if (logHash === '' || sinceUs === 0) return;
+  entry.spread = [...entry.spread.filter((one) => one.logHash !== logHash), { logHash, sinceUs }].slice(
+    -MAX_SPREAD,
+  );
 }
 
-export function createEntry(pods: PodHost, metadata: PodEntry['law']): PodEntry {
+export function createEntry(pods: PodHost, metadata: PodEntry['metadata']): PodEntry {
   const entry: PodEntry = {
     pod: metadata.pod,
-    law: metadata,
-    lawSeq: 0,
-    storedLawSeq: 0,
-    flyingLawSeq: 0,
+    metadata,
+    metadataSeq: 0,
+    storedMetadataSeq: 0,
+    storingMetadataSeq: 0,
     copy: null,
     wanted: null,
     writing: null,
@@ -339,7 +341,7 @@ export function createEntry(pods: PodHost, metadata: PodEntry['law']): PodEntry 
     minting: 0,
     destroying: 0,
     astrayUs: 0,
-    isAstrayTold: false,
+    isAstrayReported: false,
     inUseUntilUs: 0,
     counted: [],
     spread: [],
@@ -356,7 +358,7 @@ export function createEntry(pods: PodHost, metadata: PodEntry['law']): PodEntry 
   };
   pods.entries.set(metadata.pod, entry);
   pods.index.notePod(entry.pod);
-  noteChange(pods, entry, 'lawSeq');
+  noteChange(pods, entry, 'metadataSeq');
   return entry;
 }
 
@@ -377,7 +379,7 @@ export function noteReplicaChanged(pods: PodHost, entry: PodEntry): void {
 }
 
 /** Gives an entry the next sequence number for its metadata or its replica. */
-export function noteChange(pods: PodHost, entry: PodEntry, field: 'lawSeq' | 'inventorySeq'): void {
+export function noteChange(pods: PodHost, entry: PodEntry, field: 'metadataSeq' | 'inventorySeq'): void {
   const { entries, index } = pods;
   entry[field] = ++pods[field];
   index[field].add(entry[field], entry.pod);
@@ -391,10 +393,7 @@ export function hurryRepair(pods: PodHost, dueUs: number): void {
 }
 
 /** Returns the hosts that must confirm a deletion: all that are known, possibly forgotten or named by gateways. */
-export function awaitedFor(
-  { circle: knownHosts, unheard: silent }: PodHost,
-  { witnessed }: PodEntry,
-): Peer[] {
+export function awaitedFor({ knownHosts, unheard: silent }: PodHost, { witnessed }: PodEntry): Peer[] {
   return [...new Set([...knownHosts, ...witnessed, ...silent])];
 }
 
@@ -404,19 +403,19 @@ export function entriesInOrder({ entries, index }: PodHost, after = '', most = I
 }
 
 /** Returns the placement rule for a pod's metadata, or null if the pod has no policy or is deleted. */
-export function placementRuleOf({ policy, deletion }: PodEntry['law']): PlaceRule | null {
+export function placementRuleOf({ policy, deletion }: PodEntry['metadata']): PlaceRule | null {
   if (policy === null || deletion !== null) return null;
   return compilePolicy(policy.terms.homeRegion, policy.terms.policy);
 }
 
 /** Like `placementRuleOf`, but an encrypted replica also requires hosts that support encryption. */
-export function replicaRuleOf({ law: metadata, copy }: Pick<PodEntry, 'law' | 'copy'>): PlaceRule | null {
+export function replicaRuleOf({ metadata, copy }: Pick<PodEntry, 'metadata' | 'copy'>): PlaceRule | null {
   const rule = placementRuleOf(metadata);
   const needsKey = (copy?.versions ?? []).some(({ content }) => content.keyId !== 0);
   return rule === null || !needsKey ? rule : Object.assign({}, rule, { needsKey });
 }
 
-export function hasLegalHold({ policy }: Pick<PodEntry['law'], 'policy'>): boolean {
+export function hasLegalHold({ policy }: Pick<PodEntry['metadata'], 'policy'>): boolean {
   return policy?.terms.policy.retention.legalHold === true;
 }
 

@@ -51,7 +51,7 @@ export function askNext(step: Step, client: PodClient, request: PendingRequest):
     const refused = {
       ...podError(NO_ELIGIBLE_NODE, because('version-key-missing')),
       retryAfterUs: 0,
-      struck: [],
+      rejected: [],
     };
     return finish(step, client, request, kinds.REFUSED, refused);
   }

@@ -48,7 +48,7 @@ export function onPodRequest(step: Step, client: PodClient, envelope: Envelope<k
   if (draining !== null || slot === null) {
     const code = draining === null ? OVERLOADED : NOT_READY;
     const detail = draining ?? because('gateway-pod-request-limit');
-    reply(step, envelope, kinds.REFUSED, { code, retryAfterUs: ROUND_US, detail, struck: [] });
+    reply(step, envelope, kinds.REFUSED, { code, retryAfterUs: ROUND_US, detail, rejected: [] });
     return;
   }
   const problem = findError(node, now, envelope);
@@ -95,7 +95,7 @@ export function onPodRequest(step: Step, client: PodClient, envelope: Envelope<k
 
 function displace(step: Step, client: PodClient, request: PendingRequest): void {
   const error = displacedError(request.isDoubtful || mayBeApplied(request));
-  finish(step, client, request, kinds.REFUSED, { ...error, retryAfterUs: ROUND_US, struck: [] });
+  finish(step, client, request, kinds.REFUSED, { ...error, retryAfterUs: ROUND_US, rejected: [] });
 }
 
 /** Adds the gateway's region to a read, and its known pod hosts to a deletion. */
@@ -105,7 +105,7 @@ function bodyFor(
   { kind, body }: Payload<kinds.PodRequestKind>,
 ): BodyOf<kinds.PodRequestKind> {
   if (kind === kinds.POD_READ) return { ...body, region: config.manifest.region };
-  if (kind === kinds.POD_DELETE) return { ...body, circle: [...(pods?.circle ?? client.circle)] };
+  if (kind === kinds.POD_DELETE) return { ...body, knownHosts: [...(pods?.knownHosts ?? client.knownHosts)] };
   return body;
 }
 
@@ -176,7 +176,7 @@ export function onPodClientAlarm(step: Step, client: PodClient): void {
     const isRefused = !isDoubtful && due.asked === NOBODY;
     const detail = isRefused ? due.detail : explainExpiry(due, now, NO_ANSWER);
     const retryAfterUs = isRefused ? due.retryAfterUs : 0;
-    finish(step, client, due, kinds.REFUSED, { code, retryAfterUs, detail, struck: [] });
+    finish(step, client, due, kinds.REFUSED, { code, retryAfterUs, detail, rejected: [] });
   }
   if (now.monoUs >= nextPodClientUs(client)) renew(step, client);
 }

@@ -60,10 +60,10 @@ export const podClientShape = record({
   agreement: agreementKey,
   isAgreeing: flag,
   nextRenewUs: integer,
-  /** Every pod host ever seen. `circleStoring` is the id of this list's pending write, or 0; `circleFlying` is its length. */
-  circle: list(peer, MAX_KNOWN_HOSTS),
-  circleStoring: integer,
-  circleFlying: integer,
+  /** Every pod host ever seen. `knownHostsWrite` is the id of this list's pending write, or 0; `knownHostsInWrite` is its length. */
+  knownHosts: list(peer, MAX_KNOWN_HOSTS),
+  knownHostsWrite: integer,
+  knownHostsInWrite: integer,
 });
 export type PodClient = Of<typeof podClientShape>;
 
@@ -99,8 +99,8 @@ export function createPodClient(): PodClient {
     agreement: '',
     isAgreeing: false,
     nextRenewUs: 0,
-    circle: [],
-    circleStoring: 0,
-    circleFlying: 0,
+    knownHosts: [],
+    knownHostsWrite: 0,
+    knownHostsInWrite: 0,
   };
 }

@@ -20,30 +20,31 @@ export function witnessPodHost(step: Step, peer: Peer): void {
   const { node } = step;
   if (!isWitness(node)) return;
   const client = (node.podClient ??= createPodClient());
-  if (client.circle.includes(peer) || client.circle.length >= MAX_KNOWN_HOSTS) return;
-  client.circle.push(peer);
-  client.circle.sort((left, right) => node.pure.rank(left) - node.pure.rank(right));
+  if (client.knownHosts.includes(peer) || client.knownHosts.length >= MAX_KNOWN_HOSTS) return;
+  client.knownHosts.push(peer);
+  client.knownHosts.sort((left, right) => node.pure.rank(left) - node.pure.rank(right));
   storeWitness(step, client);
 }
 
-export function restoreWitness(node: Node, { circle: knownHosts }: DiskRecord): void {
+export function restoreWitness(node: Node, { knownHosts }: DiskRecord): void {
   if (knownHosts === null || !isWitness(node)) return;
   const client = (node.podClient ??= createPodClient());
-  client.circle = [...knownHosts.hosts];
+  client.knownHosts = [...knownHosts.hosts];
 }
 
 function storeWitness(step: Step, client: PodClient): void {
-  if (client.circleStoring !== 0) return;
-  client.circleFlying = client.circle.length;
-  const knownHosts = { hosts: [...client.circle], seenWallUs: 0, removals: null, majority: null };
-  const writes = [{ key: KNOWN_HOSTS_KEY, record: recordOf({ circle: knownHosts }) }];
-  client.circleStoring = store(step, 'known-hosts', writes);
+  if (client.knownHostsWrite !== 0) return;
+  client.knownHostsInWrite = client.knownHosts.length;
+  const knownHosts = { hosts: [...client.knownHosts], seenWallUs: 0, removals: null, majority: null };
+  const writes = [{ key: KNOWN_HOSTS_KEY, record: recordOf({ knownHosts }) }];
+  client.knownHostsWrite = store(step, 'known-hosts', writes);
 }
 
 /** A failed write is retried when the next host joins. */
 export function onWitnessStored(step: Step, n: number, condition: number): void {
   const { podClient: client } = step.node;
-  if (client === null || client.circleStoring !== n) return;
-  client.circleStoring = 0;
-  if (condition === DISK_FINE && client.circleFlying < client.circle.length) storeWitness(step, client);
+  if (client === null || client.knownHostsWrite !== n) return;
+  client.knownHostsWrite = 0;
+  if (condition === DISK_FINE && client.knownHostsInWrite < client.knownHosts.length)
+    storeWitness(step, client);
 }

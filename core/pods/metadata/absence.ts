@@ -63,21 +63,21 @@ export function beginQuarantine(step: Step, pods: PodHost): void {
   pods.unconfirmedUs ??= 0;
   markChanged(pods, step.now);
   // Only answers to requests that are sent from now on count.
-  for (const peerHost of pods.peerHosts.values()) Object.assign(peerHost, { hasTold: false, askedN: 0 });
+  for (const peerHost of pods.peerHosts.values()) Object.assign(peerHost, { hasReported: false, askedN: 0 });
   noteAbsence(step, because('quarantine-began'));
 }
 
 /** The pod hosts whose metadata this host must merge before its quarantine ends. Removed hosts cannot answer. */
 export function awaitedHosts(
   node: Node,
-  { circle: knownHosts, absent, unheard: silent, peerHosts }: PodHost,
+  { knownHosts, absent, unheard: silent, peerHosts }: PodHost,
 ): Peer[] {
   const { self, config } = node;
   const hosts = [...new Set([...knownHosts, ...absent, ...silent])].filter(
     (peer) => !hasDeparted(node, peer),
   );
   return hosts.filter(
-    (peer) => peer !== self && !isRemoved(config.genesis, peer) && peerHosts.get(peer)?.hasTold !== true,
+    (peer) => peer !== self && !isRemoved(config.genesis, peer) && peerHosts.get(peer)?.hasReported !== true,
   );
 }
 
@@ -89,7 +89,7 @@ export function reconcile(step: Step, pods: PodHost): void {
   const { node, now } = step;
   if (isRemoved(node.config.genesis, node.self)) return;
   if (!pods.isQuarantined || now.monoUs < pods.readyUs || awaitedHosts(node, pods).length > 0) return;
-  for (const { lawSeq: metadataSeq, storedLawSeq: storedMetadataSeq } of pods.entries.values())
+  for (const { metadataSeq, storedMetadataSeq } of pods.entries.values())
     if (storedMetadataSeq < metadataSeq) return;
   pods.isQuarantined = false;
   markChanged(pods, now);
@@ -148,8 +148,8 @@ export function onPodOverride(step: Step, pods: PodHost, envelope: Envelope<type
 
 /** Schedules a write of the host's record at the next alarm. A write that is already under way does not count. */
 function markChanged(pods: PodHost, now: Now): void {
-  pods.isCircleStored = false;
-  pods.circleFlying = 0;
+  pods.areHostsStored = false;
+  pods.knownHostsInWrite = 0;
   pods.nextRenewUs = now.monoUs;
 }
 

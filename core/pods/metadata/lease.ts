@@ -63,7 +63,7 @@ export function mayRepairInRegion(node: Node, pods: PodHost, now: Now): boolean 
 
 function grantersOf(node: Node, pods: PodHost, now: Now): Peer[] {
   const { podLeaseUs } = node.config.parameters;
-  return pods.circle.filter((peer) => {
+  return pods.knownHosts.filter((peer) => {
     const grantedUs = pods.peerHosts.get(peer)?.grantedUs ?? -1;
     return peer === node.self || (grantedUs >= 0 && now.monoUs < grantedUs + podLeaseUs);
   });
@@ -78,8 +78,8 @@ export function leaseLeftUs(node: Node, pods: PodHost, now: Now): number {
     return grantedUs < 0 ? 0 : Math.max(0, grantedUs + podLeaseUs - now.monoUs);
   };
   let longestUs = 0;
-  for (const leftUs of pods.circle.map(leftOf)) {
-    const granters = pods.circle.filter((peer) => leftOf(peer) >= leftUs);
+  for (const leftUs of pods.knownHosts.map(leftOf)) {
+    const granters = pods.knownHosts.filter((peer) => leftOf(peer) >= leftUs);
     if (leftUs > longestUs && isMajority(node, pods, granters)) longestUs = leftUs;
   }
   return longestUs;
@@ -97,7 +97,7 @@ export function scheduleReady(node: Node, pods: PodHost, now: Now): void {
   const hasPast = node.manifestVersion > 1 && pods.seenWallUs > 0;
   if (!hasPast) {
     const seeds = node.config.seeds.flatMap(({ peer }) => (peer === null ? [] : [peer]));
-    pods.unheard = [...new Set(seeds)].filter((peer) => !pods.circle.includes(peer));
+    pods.unheard = [...new Set(seeds)].filter((peer) => !pods.knownHosts.includes(peer));
   }
   pods.readyUs = now.monoUs + node.config.parameters.podWarmUs + (hasPast ? 0 : OLD_REQUESTS_US);
 }
@@ -108,7 +108,7 @@ export function lacksMetadata(node: Node, { readyUs }: PodHost, now: Now): boole
 }
 
 /** Records an unavailable pod host, so that a host without history does not assume that it is the first. */
-export function noteAbsentHost({ circle: knownHosts, absent }: PodHost, peer: Peer): void {
+export function noteAbsentHost({ knownHosts, absent }: PodHost, peer: Peer): void {
   if (!knownHosts.includes(peer) && !absent.includes(peer) && absent.length < MAX_KNOWN_HOSTS)
     absent.push(peer);
 }
@@ -116,11 +116,11 @@ export function noteAbsentHost({ circle: knownHosts, absent }: PodHost, peer: Pe
 /** Ends the startup wait once a majority, or every possible source, has sent its metadata. */
 function noteMetadata(node: Node, pods: PodHost, now: Now): void {
   if (!lacksMetadata(node, pods, now)) return;
-  const { circle: knownHosts, peerHosts, unheard: silent, absent } = pods;
+  const { knownHosts, peerHosts, unheard: silent, absent } = pods;
   const haveAllReported =
     silent.every((peer) => isRemovedHost(node, peer)) &&
     [...knownHosts, ...absent].every(
-      (peer) => peer === node.self || isRemovedHost(node, peer) || peerHosts.get(peer)?.hasTold === true,
+      (peer) => peer === node.self || isRemovedHost(node, peer) || peerHosts.get(peer)?.hasReported === true,
     );
   if (!haveAllReported && !hasLease(node, pods, now)) return;
   pods.readyUs -= OLD_REQUESTS_US;
@@ -140,7 +140,7 @@ export function leaseGraceUs(node: Node): number {
   return podLeaseUs + Math.ceil(podLeaseUs / 1_000);
 }
 
-/** Asks every live pod host for its status and, with `wantsLaws`, for its metadata and a lease. */
+/** Asks every live pod host for its status and, with `wantsMetadata`, for its metadata and a lease. */
 export function renewLeases(step: Step, peerHosts: PeerHosts, wantsMetadata: boolean): void {
   for (const peer of liveMembersOf(step.node, 'pod-host')) {
     if (peer !== step.node.self && (peerHosts.has(peer) || peerHosts.size < MAX_KNOWN_HOSTS))
@@ -158,7 +158,7 @@ function askLease(step: Step, peerHosts: PeerHosts, peer: Peer, wantsMetadata: b
   const own = wantsMetadata ? node.pods!.majority : null;
   const majority = own && { known: own.heard.get(peer)?.checksum ?? '', hasNews: own.hasNews };
   const { region } = node.config.manifest;
-  const body: Lease = { boot, seen, wantsLaws: wantsMetadata, region, wantsClock, majority };
+  const body: Lease = { boot, seen, wantsMetadata, region, wantsClock, majority };
   peerHost.askedN = send(step, LEASE, peer, body);
 }
 
@@ -175,7 +175,7 @@ function peerHostOf(peerHosts: PeerHosts, peer: Peer): PeerHost {
       boot: 0,
       seen: 0,
       grantedUs: -1,
-      hasTold: false,
+      hasReported: false,
       askedUs: 0,
       askedN: 0,
       isQuarantined: null,
@@ -192,7 +192,7 @@ function peerHostOf(peerHosts: PeerHosts, peer: Peer): PeerHost {
 /** Replies to a lease request with this host's status and the metadata that changed since the last request. */
 export function onLease(step: Step, pods: PodHost, envelope: Envelope<typeof LEASE>): void {
   const { node, now } = step;
-  const { boot, seen, wantsLaws: wantsMetadataList, majority } = envelope.body;
+  const { boot, seen, wantsMetadata: wantsMetadataList, majority } = envelope.body;
   // A confirmation lists the known hosts, and must include every host that may hold a lease.
   if (wantsMetadataList) addKnownHosts(node, pods, [envelope.from]);
   const from = boot === node.bootCount ? seen : 0;
@@ -207,10 +207,10 @@ export function onLease(step: Step, pods: PodHost, envelope: Envelope<typeof LEA
   const storage = node.config.manifest.podStorage!;
   const body: Leased = {
     boot: node.bootCount,
-    seen: isAll ? pods.lawSeq : page[page.length - 1].lawSeq,
+    seen: isAll ? pods.metadataSeq : page[page.length - 1].metadataSeq,
     // A host that may have lost metadata must not claim that its reply is complete.
     isComplete: isAll && !lacksMetadata(node, pods, now),
-    laws: page.map(({ law: metadata }) => metadata),
+    metadata: page.map(({ metadata }) => metadata),
     region: node.config.manifest.region,
     trust: ownTrust(node, now),
     attestations:
@@ -230,8 +230,8 @@ export function onLease(step: Step, pods: PodHost, envelope: Envelope<typeof LEA
 
 /** Returns up to `most` entries whose metadata changed after the sequence number `seen`, in that order. */
 export function metadataAfter({ entries, index }: PodHost, seen: number, most: number): PodEntry[] {
-  const changed = index.lawSeq.after(seen, most, (pod, seq) => {
-    const { law: metadata, lawSeq: metadataSeq } = entries.get(pod)!;
+  const changed = index.metadataSeq.after(seen, most, (pod, seq) => {
+    const { metadata, metadataSeq } = entries.get(pod)!;
     return metadataSeq === seq && (metadata.policy !== null || metadata.deletion !== null);
   });
   return changed.map((pod) => entries.get(pod)!);
@@ -239,12 +239,12 @@ export function metadataAfter({ entries, index }: PodHost, seen: number, most: n
 
 /** Limits a page by its consent logs and erasure orders, which can be large. */
 function firstPageOf(news: readonly PodEntry[]): PodEntry[] {
-  const isLarge = ({ book: consentLog, deletion }: PodEntry['law']): boolean =>
+  const isLarge = ({ consentLog, deletion }: PodEntry['metadata']): boolean =>
     !isEmptyLog(consentLog) || deletion?.signature.startsWith(ORDERED) === true;
   let logs = 0;
   return news
     .slice(0, MAX_METADATA_PER_REPLY)
-    .filter(({ law: metadata }) => (logs += Number(isLarge(metadata))) <= FEW_METADATA);
+    .filter(({ metadata }) => (logs += Number(isLarge(metadata))) <= FEW_METADATA);
 }
 
 /** Returns true if the node has received new attestations since it was configured. */
@@ -316,7 +316,7 @@ export function onLeased(step: Step, pods: PodHost, envelope: Envelope<typeof LE
     countRefusal(node, REFUSAL_LATE);
     return;
   }
-  const { boot, seen, isComplete, laws: metadataList, clock, majority = null } = envelope.body;
+  const { boot, seen, isComplete, metadata: metadataList, clock, majority = null } = envelope.body;
   if (majority === null || !acceptReport(node, pods, envelope.from, majority)) return;
   if (!node.hooks.learnVoiding(step, envelope.body.voidedWallUs)) return;
   if (clock !== null) onPeerClock(step, pods, envelope.from, clock);
@@ -339,7 +339,7 @@ export function onLeased(step: Step, pods: PodHost, envelope: Envelope<typeof LE
     peerHost.grantedUs = peerHost.askedUs;
   }
   if (isComplete || metadataList.length === 0) {
-    peerHost.hasTold = true;
+    peerHost.hasReported = true;
     noteAllData(pods.majority, envelope.from, majority);
   } else askLease(step, pods.peerHosts, envelope.from, true);
   noteMetadata(node, pods, now);
@@ -348,11 +348,11 @@ export function onLeased(step: Step, pods: PodHost, envelope: Envelope<typeof LE
 /** Adds pod hosts to the known list. This must happen before they are sent anything that they might store. */
 export function addKnownHosts(node: Node, pods: PodHost, peers: readonly Peer[]): void {
   for (const peer of peers) {
-    if (pods.circle.includes(peer) || pods.circle.length >= MAX_KNOWN_HOSTS) continue;
-    pods.circle.push(peer);
-    pods.isCircleStored = false;
+    if (pods.knownHosts.includes(peer) || pods.knownHosts.length >= MAX_KNOWN_HOSTS) continue;
+    pods.knownHosts.push(peer);
+    pods.areHostsStored = false;
   }
-  pods.circle.sort((left, right) => node.pure.rank(left) - node.pure.rank(right));
+  pods.knownHosts.sort((left, right) => node.pure.rank(left) - node.pure.rank(right));
 }
 
 export function isPeerHost(node: Node, peer: Peer): boolean {

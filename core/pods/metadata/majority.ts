@@ -18,7 +18,7 @@ export function isMajority(node: Node, pods: PodHost, hosts: readonly Peer[]): b
 
 export function startPodMajority(step: Step, pods: PodHost): void {
   const hasPast = step.node.manifestVersion > 1 && pods.seenWallUs > 0;
-  const counted = pods.circle.filter((peer) => pods.removals?.retired.includes(peer) !== true);
+  const counted = pods.knownHosts.filter((peer) => pods.removals?.retired.includes(peer) !== true);
   startMajority(step, pods.majority, hasPast ? counted : null);
 }
 
@@ -36,10 +36,7 @@ export function reachedHosts(node: Node, { peerHosts, majority }: PodHost, now: 
 }
 
 /** Returns every node that may be a pod host. If neither a board nor a member lists them, any seed may be one. */
-function possibleHosts(
-  node: Node,
-  { circle: knownHosts, absent, unheard: silent, majority }: PodHost,
-): Peer[] {
+function possibleHosts(node: Node, { knownHosts, absent, unheard: silent, majority }: PodHost): Peer[] {
   const { podHosts = [] } = node.config;
   const isInformed = podHosts.includes(node.self) || (node.membership?.table.liveCount ?? 0) > 1;
   const hosts = [
@@ -59,7 +56,7 @@ export function reconfigurePodHosts(step: Step, pods: PodHost): void {
     foundSet(step, pods.majority, possibleHosts(node, pods));
   reconfigure(step, pods.majority, reachedHosts(node, pods, now), () =>
     [...pods.entries.values()].every(
-      ({ lawSeq: metadataSeq, storedLawSeq: storedMetadataSeq }) => storedMetadataSeq >= metadataSeq,
+      ({ metadataSeq, storedMetadataSeq }) => storedMetadataSeq >= metadataSeq,
     ),
   );
 }

@@ -47,16 +47,20 @@ export function learnMetadata(step: Step, pods: PodHost, received: PodMetadata):
   const known = pods.entries.get(received.pod);
   const confirmed = confirmedTime(pods, now);
   const update = pruneMetadata(node, received, confirmed);
-  if (known !== undefined && !isNews(node, update, known.law)) return known;
-  if (!isSigned(node, update, known?.law ?? null)) return null;
+  if (known !== undefined && !isNews(node, update, known.metadata)) return known;
+  if (!isSigned(node, update, known?.metadata ?? null)) return null;
   if (known === undefined) {
-    const entry = createEntry(pods, update as PodEntry['law']);
+    const entry = createEntry(pods, update as PodEntry['metadata']);
     save(step, entry);
     return entry;
   }
-  known.law = mergeMetadata(node.pure, pruneMetadata(node, known.law, confirmed), update) as PodEntry['law'];
-  noteChange(pods, known, 'lawSeq');
-  if (known.law.deletion !== null) dropReplica(step, pods, known);
+  known.metadata = mergeMetadata(
+    node.pure,
+    pruneMetadata(node, known.metadata, confirmed),
+    update,
+  ) as PodEntry['metadata'];
+  noteChange(pods, known, 'metadataSeq');
+  if (known.metadata.deletion !== null) dropReplica(step, pods, known);
   save(step, known);
   return known;
 }
@@ -65,15 +69,20 @@ export function learnMetadata(step: Step, pods: PodHost, received: PodMetadata):
 export function mergeMetadata(pure: Pick<Pure, 'rank'>, left: PodMetadata, right: PodMetadata): PodMetadata {
   const { pod } = left;
   if (left.deletion !== null || right.deletion !== null)
-    return { pod, policy: null, deletion: left.deletion ?? right.deletion, book: NO_CONSENT_LOG };
+    return { pod, policy: null, deletion: left.deletion ?? right.deletion, consentLog: NO_CONSENT_LOG };
   if (left.policy === null || right.policy === null) return left.policy === null ? right : left;
   const policy = isLater(right.policy, left.policy) ? right.policy : left.policy;
-  const consentLog = mergeLogs(pure, policy.terms.owner, left.book, right.book) as PodMetadata['book'];
-  if (policy === left.policy && consentLog === left.book) return left;
-  return { pod, policy, deletion: null, book: consentLog };
+  const consentLog = mergeLogs(
+    pure,
+    policy.terms.owner,
+    left.consentLog,
+    right.consentLog,
+  ) as PodMetadata['consentLog'];
+  if (policy === left.policy && consentLog === left.consentLog) return left;
+  return { pod, policy, deletion: null, consentLog };
 }
 
-export const NO_CONSENT_LOG = EMPTY_CONSENT_LOG as PodMetadata['book'];
+export const NO_CONSENT_LOG = EMPTY_CONSENT_LOG as PodMetadata['consentLog'];
 
 function isNews(node: Node, update: PodMetadata, known: PodMetadata): boolean {
   return mergeMetadata(node.pure, known, update) !== known && known.deletion === null;
@@ -81,8 +90,11 @@ function isNews(node: Node, update: PodMetadata, known: PodMetadata): boolean {
 
 /** Removes expired and void consent entries. Incoming metadata is pruned too, or hosts would exchange them forever. */
 function pruneMetadata({ config }: Node, metadata: PodMetadata, now: Now): PodMetadata {
-  const consentLog = pruneLog(withoutVoidPatterns(metadata.book, config), now.wallUs) as PodMetadata['book'];
-  return consentLog === metadata.book ? metadata : { ...metadata, book: consentLog };
+  const consentLog = pruneLog(
+    withoutVoidPatterns(metadata.consentLog, config),
+    now.wallUs,
+  ) as PodMetadata['consentLog'];
+  return consentLog === metadata.consentLog ? metadata : { ...metadata, consentLog };
 }
 
 function isLater(left: PodPolicy, right: PodPolicy): boolean {
@@ -92,7 +104,7 @@ function isLater(left: PodPolicy, right: PodPolicy): boolean {
 
 function isSigned(
   node: Node,
-  { pod, policy, deletion, book: consentLog }: PodMetadata,
+  { pod, policy, deletion, consentLog }: PodMetadata,
   known: PodMetadata | null,
 ): boolean {
   const { pure } = node;
@@ -106,12 +118,12 @@ function isSigned(
   return (
     podIdOf(pure, owner, number) === pod &&
     findPodPolicyError(pure, policy) === null &&
-    isLogSigned(pure, owner, pod, consentLog, known?.book)
+    isLogSigned(pure, owner, pod, consentLog, known?.consentLog)
   );
 }
 
 /** Returns true if the owner deleted the pod or its retention has ended (R6.1-5). */
-export function isDeletedOrExpired({ law: metadata }: Pick<PodEntry, 'law'>, now: Now): boolean {
+export function isDeletedOrExpired({ metadata }: Pick<PodEntry, 'metadata'>, now: Now): boolean {
   if (metadata.policy === null) return metadata.deletion !== null;
   const { policy, sinceWallUs } = metadata.policy.terms;
   const expiryWallUs = expiryOf(policy, sinceWallUs);
@@ -136,7 +148,7 @@ export function dropReplica(step: Step, pods: PodHost, entry: PodEntry): void {
     releaseReplica(entry);
     return;
   }
-  const isMetadataStored = entry.storedLawSeq === entry.lawSeq;
+  const isMetadataStored = entry.storedMetadataSeq === entry.metadataSeq;
   if (!pods.areKeysListed || entry.minting !== 0 || entry.destroying !== 0 || !isMetadataStored) return;
   entry.destroying = send(step, DESTROY_KEYS, KEYS, { pod: entry.pod });
 }
@@ -149,16 +161,14 @@ export function isClean(pods: PodHost, entry: PodEntry): boolean {
 
 /** Returns true if the entry has changes that no write has begun to store. */
 export function isUnsaved(entry: PodEntry): boolean {
-  return isReplicaUnsaved(entry) || entry.storedLawSeq !== entry.lawSeq || entry.staged?.isChanged === true;
+  return (
+    isReplicaUnsaved(entry) ||
+    entry.storedMetadataSeq !== entry.metadataSeq ||
+    entry.staged?.isChanged === true
+  );
 }
 
-function isReplicaUnsaved({
-  wanted,
-  copy,
-  law: metadata,
-  storedPolicyVersion,
-  corruption,
-}: PodEntry): boolean {
+function isReplicaUnsaved({ wanted, copy, metadata, storedPolicyVersion, corruption }: PodEntry): boolean {
   const hasOlderPolicy = copy !== null && storedPolicyVersion < versionOf(metadata);
   return wanted !== copy || hasOlderPolicy || corruption === CORRUPT_RELEASED;
 }
@@ -171,12 +181,12 @@ export function save(step: Step, entry: PodEntry): void {
   entry.isChanged = entry.storing !== 0;
   if (entry.isChanged) return;
   // Drop data that was still waiting to be written when the pod was deleted.
-  if (mark('deletion-races-write', entry.law.deletion !== null && entry.wanted !== null))
+  if (mark('deletion-races-write', entry.metadata.deletion !== null && entry.wanted !== null))
     entry.wanted = entry.copy;
-  const { pod, law: metadata, lawSeq: metadataSeq, wanted, copy } = entry;
+  const { pod, metadata, metadataSeq, wanted, copy } = entry;
   const writes: DiskWrite[] = [];
-  if (entry.storedLawSeq !== metadataSeq)
-    writes.push({ key: metadataKey(pod), record: recordOf({ podLaw: metadata }) });
+  if (entry.storedMetadataSeq !== metadataSeq)
+    writes.push({ key: metadataKey(pod), record: recordOf({ podMetadata: metadata }) });
   // Erase a deleted pod's record even if no replica was loaded, because a corrupt one may remain on disk.
   const isErased = wanted === null && metadata.deletion !== null && writes.length > 0;
   if (isReplicaUnsaved(entry) || isErased) {
@@ -191,7 +201,7 @@ export function save(step: Step, entry: PodEntry): void {
   if (isDroppingReplica || (metadata.deletion !== null && entry.counted.length > 0))
     writes.push(countersWriteOf(entry));
   writes.push(...stagedWritesOf(entry, step.now));
-  entry.flyingLawSeq = metadataSeq;
+  entry.storingMetadataSeq = metadataSeq;
   entry.flyingPolicyVersion = versionOf(metadata);
   entry.writing = wanted;
   entry.flying.push(...entry.queued.splice(0));
@@ -200,7 +210,7 @@ export function save(step: Step, entry: PodEntry): void {
 }
 
 /** Returns the write that stores a pod's counters, or erases them if the pod is deleted. */
-export function countersWriteOf({ pod, law: metadata, counted }: PodEntry): DiskWrite {
+export function countersWriteOf({ pod, metadata, counted }: PodEntry): DiskWrite {
   const copy = { ...EMPTY_COPY, spent: counted };
   return {
     key: savedCountersKey(pod),
@@ -212,7 +222,7 @@ export function countersWriteOf({ pod, law: metadata, counted }: PodEntry): Disk
 export function onEntryStored(step: Step, pods: PodHost, entry: PodEntry, isWritten: boolean): Task[] {
   entry.storing = 0;
   const had = entry.copy !== null;
-  const isDeleted = entry.law.deletion !== null;
+  const isDeleted = entry.metadata.deletion !== null;
   const tasks = entry.flying.splice(0);
   if (entry.corruption === CORRUPT_WRITING) entry.corruption = isWritten ? NOT_CORRUPT : CORRUPT_KEPT;
   if (!isWritten) {
@@ -223,7 +233,7 @@ export function onEntryStored(step: Step, pods: PodHost, entry: PodEntry, isWrit
     countSpace(pods, entry);
     return [...tasks, ...entry.queued.splice(0)];
   }
-  entry.storedLawSeq = Math.max(entry.storedLawSeq, entry.flyingLawSeq);
+  entry.storedMetadataSeq = Math.max(entry.storedMetadataSeq, entry.storingMetadataSeq);
   entry.storedPolicyVersion = entry.flyingPolicyVersion;
   if (entry.writing !== entry.copy) {
     entry.copy = entry.writing;

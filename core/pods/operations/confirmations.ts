@@ -36,7 +36,7 @@ import { reportOf } from '../../majority/state.ts';
 
 /** Sends a pod's metadata to every host that has not confirmed it. */
 export function spreadMetadata(step: Step, pods: PodHost, operation: Operation, entry: PodEntry): void {
-  const body: PodMetadataUpdate = { law: entry.law, seq: entry.lawSeq };
+  const body: PodMetadataUpdate = { metadata: entry.metadata, seq: entry.metadataSeq };
   const confirmers = operation.what === DELETING ? entry.confirmed : operation.heard;
   for (const peer of awaitedFor(pods, entry)) {
     if (peer !== step.node.self && !confirmers.includes(peer)) send(step, POD_METADATA, peer, body);
@@ -44,7 +44,7 @@ export function spreadMetadata(step: Step, pods: PodHost, operation: Operation, 
 }
 
 export function missingOf(pods: PodHost, entry: PodEntry, self: Peer): Peer[] {
-  const isDone = isClean(pods, entry) && entry.storedLawSeq === entry.lawSeq;
+  const isDone = isClean(pods, entry) && entry.storedMetadataSeq === entry.metadataSeq;
   return awaitedFor(pods, entry).filter((peer) =>
     peer === self ? !isDone : !entry.confirmed.includes(peer),
   );
@@ -58,7 +58,7 @@ export function missingOf(pods: PodHost, entry: PodEntry, self: Peer): Peer[] {
  */
 export function finishMetadata(step: Step, pods: PodHost, operation: Operation, entry: PodEntry): void {
   const { node, now } = step;
-  if (entry.storedLawSeq < entry.lawSeq && entry.storing !== 0) return;
+  if (entry.storedMetadataSeq < entry.metadataSeq && entry.storing !== 0) return;
   // Data served before the update may still be in use for a short time.
   const isInUse = now.monoUs < Math.max(operation.inUseUntilUs, entry.inUseUntilUs);
   if (operation.what === DELETING) {
@@ -79,9 +79,10 @@ export function finishMetadata(step: Step, pods: PodHost, operation: Operation, 
 
   const confirmers = [node.self, ...operation.heard];
   if (operation.majorityUs === 0 && isMajority(node, pods, confirmers))
-    operation.majorityUs = entry.spread.find(({ said }) => said === operation.said)?.sinceUs ?? now.monoUs;
+    operation.majorityUs =
+      entry.spread.find(({ logHash: said }) => said === operation.logHash)?.sinceUs ?? now.monoUs;
   if (operation.majorityUs === 0) return;
-  const haveAll = pods.circle.every((peer) => confirmers.includes(peer));
+  const haveAll = pods.knownHosts.every((peer) => confirmers.includes(peer));
   if (!haveAll && now.monoUs < operation.majorityUs + leaseGraceUs(node)) return;
   if (isInUse) return;
 
@@ -90,12 +91,12 @@ export function finishMetadata(step: Step, pods: PodHost, operation: Operation, 
   if (operation.what === CONSENTING)
     end(step, pods, operation, POD_CONSENTED, consentStateFor(node, entry, operation.origin));
   else {
-    const silent = pods.circle.filter(
+    const silent = pods.knownHosts.filter(
       (peer) => !confirmers.includes(peer) && memberStateOf(node, peer) !== LEFT,
     );
     const body: PodRuled = {
       pod: operation.pod,
-      version: operation.lawVersion,
+      version: operation.metadataVersion,
       missing: silent.length === 0 ? null : silent,
     };
     end(step, pods, operation, POD_RULED, body);
@@ -125,7 +126,7 @@ export function onConfirmation(
 ): void {
   const { version, isDeleted, seq, inUseUs } = body;
   const inUseUntilUs = step.now.monoUs + Math.ceil((inUseUs * 1_001) / 1_000);
-  if (isDeleted && entry.law.deletion !== null && !entry.confirmed.includes(peer)) {
+  if (isDeleted && entry.metadata.deletion !== null && !entry.confirmed.includes(peer)) {
     entry.confirmed.push(peer);
     // A repeated deletion request reuses this confirmation, so it must wait for the same readers.
     entry.inUseUntilUs = Math.max(entry.inUseUntilUs, inUseUntilUs);
@@ -137,8 +138,10 @@ export function onConfirmation(
     if (operation.pod !== entry.pod || !awaitsMetadata(operation)) continue;
     const isReceived =
       isDeleted ||
-      (operation.what === SETTING_POLICY && version >= operation.lawVersion) ||
-      (operation.what === CONSENTING && originBoot === step.node.bootCount && seq >= operation.lawVersion);
+      (operation.what === SETTING_POLICY && version >= operation.metadataVersion) ||
+      (operation.what === CONSENTING &&
+        originBoot === step.node.bootCount &&
+        seq >= operation.metadataVersion);
     if (isReceived && !operation.heard.includes(peer)) {
       operation.heard.push(peer);
       operation.inUseUntilUs = Math.max(operation.inUseUntilUs, inUseUntilUs);
@@ -151,11 +154,11 @@ export function onConfirmation(
 export function confirmationOf(pods: PodHost, entry: PodEntry, seq: number, now: Now) {
   return {
     pod: entry.pod,
-    version: versionOf(entry.law),
-    isDeleted: entry.law.deletion !== null && isClean(pods, entry),
+    version: versionOf(entry.metadata),
+    isDeleted: entry.metadata.deletion !== null && isClean(pods, entry),
     seq,
     inUseUs: Math.max(0, entry.inUseUntilUs - now.monoUs),
-    circle: [...pods.circle],
+    knownHosts: [...pods.knownHosts],
     majority: reportOf(pods.majority),
   };
 }

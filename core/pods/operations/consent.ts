@@ -55,23 +55,28 @@ export function onPodConsent(step: Step, pods: PodHost, envelope: Envelope<typeo
     refuse(step, envelope, problem ?? GONE);
     return;
   }
-  if (isEmptyLog(request.told) && request.taken.length === 0) {
+  if (isEmptyLog(request.submitted) && request.taken.length === 0) {
     reply(step, envelope, POD_CONSENTED, consentStateFor(node, entry, envelope.origin));
     return;
   }
-  const { policy } = entry.law;
-  const update = { pod, policy, deletion: null, book: request.told } as PodMetadata;
+  const { policy } = entry.metadata;
+  const update = { pod, policy, deletion: null, consentLog: request.submitted } as PodMetadata;
   if (learnMetadata(step, pods, update) === null) {
     refuse(step, envelope, podError(NOT_ADMITTED, because('consent-signature')));
     return;
   }
   if (request.taken.length > 0 && entry.wanted !== null) {
     const taking = { ...EMPTY_COPY, taken: request.taken };
-    entry.wanted = mergeReplicas(node, entry.wanted, taking, hasLegalHold(entry.law)) as PodEntry['wanted'];
+    entry.wanted = mergeReplicas(
+      node,
+      entry.wanted,
+      taking,
+      hasLegalHold(entry.metadata),
+    ) as PodEntry['wanted'];
   }
   const operation = createOperation(pods, now, envelope, CONSENTING, pod, request);
-  operation.lawVersion = entry.lawSeq;
-  operation.said = hashOf(node, request.told);
+  operation.metadataVersion = entry.metadataSeq;
+  operation.logHash = hashOf(node, request.submitted);
   continueWhenStored(step, pods, entry, operation);
 }
 
@@ -86,7 +91,7 @@ function hashOf({ pure }: Node, update: ConsentLog): string {
 function findError(
   node: Node,
   now: Now,
-  { owner, told: submitted, taken, notAfterWallUs }: PodConsent,
+  { owner, submitted, taken, notAfterWallUs }: PodConsent,
   origin: Peer,
   entry: PodEntry | undefined,
 ): PodError | null {
@@ -94,21 +99,21 @@ function findError(
     return podError(DEADLINE_EXCEEDED, because('signed-request-expired'));
   const isAsking = isEmptyLog(submitted) && taken.length === 0;
   if (isAsking && origin !== owner && !isInvolved(node, entry, owner, origin)) return NOT_INVOLVED;
-  if (entry === undefined || (entry.law.policy === null && entry.law.deletion === null))
+  if (entry === undefined || (entry.metadata.policy === null && entry.metadata.deletion === null))
     return podError(NO_CAPABLE_NODE, because('unknown-pod'));
   if (isDeletedOrExpired(entry, now)) return goneError(node, entry, now);
   if (origin === owner && entry.copy === null) return podError(NO_CAPABLE_NODE, because('no-replica-or-log'));
   const needsOwner =
     submitted.patterns.length + submitted.withdrawals.length + taken.length > 0 || submitted.all !== null;
   if (needsOwner && origin !== owner) return podError(NOT_ADMITTED, because('owner-only'));
-  const delegates = entry.law.book.patterns.map(({ terms }) => terms.delegate);
+  const delegates = entry.metadata.consentLog.patterns.map(({ terms }) => terms.delegate);
   for (const request of submitted.matters) {
     const signerError = findSignerError(request, owner, origin, delegates);
     if (signerError !== null) return podError(NOT_ADMITTED, signerError);
     if (request.proposal.terms.untilWallUs > now.wallUs + MAX_CONSENT_US)
       return podError(NO_ELIGIBLE_NODE, because('consent-too-long'));
   }
-  const log = pruneLog(withoutVoidPatterns(entry.law.book, node.config), now.wallUs);
+  const log = pruneLog(withoutVoidPatterns(entry.metadata.consentLog, node.config), now.wallUs);
   const full = findLogError(log, submitted, mergeLogs(node.pure, owner, log, submitted));
   return full === null ? null : capacityError(full);
 }
@@ -118,7 +123,12 @@ const NOT_INVOLVED = podError(CONSENT_REQUIRED, because('consent-missing'));
 
 /** Returns true if the caller has made a proposal for the pod or is named in one of its patterns. */
 function isInvolved(node: Node, entry: PodEntry | undefined, owner: Peer, asker: Peer): boolean {
-  const { matters, patterns } = visibleLog(node.pure, owner, entry?.law.book ?? EMPTY_CONSENT_LOG, asker);
+  const { matters, patterns } = visibleLog(
+    node.pure,
+    owner,
+    entry?.metadata.consentLog ?? EMPTY_CONSENT_LOG,
+    asker,
+  );
   return matters.length + patterns.length > 0;
 }
 

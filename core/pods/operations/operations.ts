@@ -29,7 +29,7 @@ export function createOperation(
     pod,
     version: null,
     revision: 0,
-    said: '',
+    logHash: '',
     read: null,
     silent: [],
     reported: [],
@@ -37,7 +37,7 @@ export function createOperation(
     strayWrites: [],
     uploaded: 0,
     heard: [],
-    lawVersion: 0,
+    metadataVersion: 0,
     majorityUs: 0,
     inUseUntilUs: 0,
     dueUs: now.monoUs + time.timeLeftUs,
@@ -71,7 +71,7 @@ export function refuseOperation(
   operation: Operation,
   { code, detail, retryAfterUs = operation.what === POLLING ? RETRY_US : 0 }: PodError,
 ): void {
-  end(step, pods, operation, REFUSED, { code, retryAfterUs, detail, struck: [] });
+  end(step, pods, operation, REFUSED, { code, retryAfterUs, detail, rejected: [] });
 }
 
 /** Ends an operation to free its slot. Its changes are kept, and a retry resumes its wait for other hosts' leases. */

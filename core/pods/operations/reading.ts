@@ -82,7 +82,7 @@ function isRecorded(
 }
 
 /** Returns the other hosts that may have a replica. Hosts that have left have handed theirs over. */
-function possibleHolders(node: Node, { circle: knownHosts }: PodHost): Peer[] {
+function possibleHolders(node: Node, { knownHosts }: PodHost): Peer[] {
   const isGone = (host: Peer): boolean =>
     memberStateOf(node, host) === LEFT || hasDeparted(node, host) || isRemovedHost(node, host);
   return knownHosts.filter((host) => host !== node.self && !isGone(host));
@@ -129,7 +129,7 @@ export function onVersions(
   operation.silent = operation.silent.filter((host) => host !== from);
   if (!isStuck) operation.reported = [...operation.reported, ...unknown].slice(0, MAX_VERSIONS);
   else if (
-    entry.law.policy?.terms.policy.encryptionRequired &&
+    entry.metadata.policy?.terms.policy.encryptionRequired &&
     operation.strayWrites.length + unknown.length <= MAX_VERSIONS
   )
     operation.strayWrites = [...operation.strayWrites, ...unknown];
@@ -138,8 +138,8 @@ export function onVersions(
   if (awaited.length === 0) return endPoll(step, pods, operation);
   if (!hasEnoughReplies(node, pods, now, operation)) return;
   // The last host gets the time to reply if it may have a fragile write, under this policy or an earlier one.
-  if ((entry.law.policy?.terms.version ?? 1) > 1) return;
-  const rule = placementRuleOf(entry.law);
+  if ((entry.metadata.policy?.terms.version ?? 1) > 1) return;
+  const rule = placementRuleOf(entry.metadata);
   const eligible = rule === null ? [] : eligibleHosts(node, pods.peerHosts, now, entry.pod, rule);
   if (eligible.every(({ peer }) => peer !== awaited[0])) endPoll(step, pods, operation);
 }
@@ -147,7 +147,7 @@ export function onVersions(
 /** A write on two hosts is found if at most one host is silent. That host must not be a holder, which may have a fragile write. */
 function hasEnoughReplies(node: Node, pods: PodHost, now: Now, { pod, silent }: Operation): boolean {
   if (silent.length !== 1) return silent.length === 0;
-  const rule = placementRuleOf(pods.entries.get(pod)!.law);
+  const rule = placementRuleOf(pods.entries.get(pod)!.metadata);
   return rule === null || !hostsSharingLimits(node, pods, now, pod, rule).includes(silent[0]);
 }
 
@@ -166,7 +166,7 @@ export function endPoll(step: Step, pods: PodHost, operation: Operation): void {
 /** After the first round, a host refuses only if the gateway can return to it in time, even if all other hosts time out. */
 function mayWait(
   { config }: Node,
-  { circle: knownHosts }: PodHost,
+  { knownHosts }: PodHost,
   now: Now,
   { attempt, dueUs }: Operation,
 ): boolean {

@@ -32,9 +32,9 @@ import { check } from '../../kernel/check.ts';
 /** Handles a permanent deletion on all hosts (R6.2-2). Repeating the request reports its progress. */
 export function onPodDelete(step: Step, pods: PodHost, envelope: Envelope<typeof POD_DELETE>): void {
   const { node, now } = step;
-  const { deletion, circle: knownHosts, ...time } = envelope.body;
+  const { deletion, knownHosts, ...time } = envelope.body;
   const pod = podIdOf(node.pure, deletion.owner, deletion.number);
-  const policy = pods.entries.get(pod)?.law.policy ?? null;
+  const policy = pods.entries.get(pod)?.metadata.policy ?? null;
   if (deletion.owner !== envelope.origin)
     refuse(step, envelope, podError(NOT_ADMITTED, because('delete-owner-only')));
   else if (!isDeletionSigned(node.pure, deletion))
@@ -42,10 +42,10 @@ export function onPodDelete(step: Step, pods: PodHost, envelope: Envelope<typeof
   else if (policy?.terms.policy.retention.legalHold === true)
     refuse(step, envelope, podError(NO_ELIGIBLE_NODE, because('legal-hold')));
   else {
-    const metadata = { pod, policy: null, deletion, book: NO_CONSENT_LOG };
+    const metadata = { pod, policy: null, deletion, consentLog: NO_CONSENT_LOG };
     check?.(
       'state-consistent',
-      !hasLegalHold(pods.entries.get(pod)?.law ?? metadata),
+      !hasLegalHold(pods.entries.get(pod)?.metadata ?? metadata),
       'a pod is deleted under a legal hold',
     );
     const isRefused = findNewPodError(node, pods, now, metadata, deletion.owner) !== null;
@@ -64,7 +64,7 @@ export function startErasure(
   timeLeftUs: number,
 ): void {
   const pod = podIdOf(step.node.pure, deletion.owner, deletion.number);
-  const metadata = { pod, policy: null, deletion, book: NO_CONSENT_LOG };
+  const metadata = { pod, policy: null, deletion, consentLog: NO_CONSENT_LOG };
   const time = { timeLeftUs, notAfterWallUs: step.now.wallUs + timeLeftUs };
   startMetadataUpdate(step, pods, envelope, metadata, DELETING, time);
 }
@@ -87,7 +87,7 @@ export function onPodPolicy(step: Step, pods: PodHost, envelope: Envelope<typeof
       step,
       pods,
       envelope,
-      { pod, policy, deletion: null, book: NO_CONSENT_LOG },
+      { pod, policy, deletion: null, consentLog: NO_CONSENT_LOG },
       SETTING_POLICY,
       time,
     );
@@ -106,7 +106,7 @@ function findRuleError(
   if (entry !== undefined && isDeletedOrExpired(entry, now)) return goneError(node, entry, now);
   const refusal = findPodPolicyError(node.pure, policy);
   if (refusal !== null) return podError(NO_ELIGIBLE_NODE, refusal);
-  const known = entry?.law.policy ?? null;
+  const known = entry?.metadata.policy ?? null;
   const isOld = known !== null && known.terms.version >= terms.version;
   if (isOld && known.signature !== policy.signature)
     return podError(NO_ELIGIBLE_NODE, because('policy-version-taken', known.terms.version));
@@ -114,7 +114,12 @@ function findRuleError(
     ? findPlaintextError(node, pods, now, policy, entry)
     : null;
   if (unsealed !== null) return unsealed;
-  const rule = placementRuleOf({ pod: '', policy, deletion: null, book: NO_CONSENT_LOG } as PodEntry['law'])!;
+  const rule = placementRuleOf({
+    pod: '',
+    policy,
+    deletion: null,
+    consentLog: NO_CONSENT_LOG,
+  } as PodEntry['metadata'])!;
   const isEligible = (place: PlacementHost): boolean =>
     isDurablePlace(rule, place.region) && mayHold(rule, place);
   if (placesOf(node, pods.peerHosts, now).some(isEligible)) return null;
@@ -133,17 +138,17 @@ function findPlaintextError(
 ): PodError | null {
   const held = findLegalHoldError(policy, entry);
   if (held !== null) return held;
-  const rule = placementRuleOf({ pod: '', policy, deletion: null, book: NO_CONSENT_LOG })!;
+  const rule = placementRuleOf({ pod: '', policy, deletion: null, consentLog: NO_CONSENT_LOG })!;
   // The new policy excludes this host, so its replica gets no encrypted writes and may be stale.
   if (!isFullyEncrypted(entry?.wanted ?? null) && !mayHold(rule, ownPlace(node, now)))
     return podError(NO_CAPABLE_NODE, because('host-excluded'));
   if (!isFullyEncrypted(entry?.wanted ?? null))
     return podError(NO_ELIGIBLE_NODE, because('plaintext-under-new-policy'));
-  const known = entry?.law.policy ?? null;
+  const known = entry?.metadata.policy ?? null;
   if (entry === undefined || entry.wanted !== null || known?.terms.policy.encryptionRequired !== false)
     return null;
   // Only the primary can conclude from a missing replica that the pod was never written.
-  const before = placementRuleOf(entry.law)!;
+  const before = placementRuleOf(entry.metadata)!;
   const [first] = eligibleHosts(node, pods.peerHosts, now, entry.pod, before);
   // If the cluster cannot satisfy the policy, the first host rejects writes but still counts as the primary.
   const isFirst =
@@ -172,7 +177,7 @@ function startMetadataUpdate(
     'a policy that requires encryption is accepted for a plaintext replica',
   );
   const operation = createOperation(pods, step.now, envelope, what, metadata.pod, time);
-  operation.lawVersion = metadata.policy?.terms.version ?? 0;
-  if (what === SETTING_POLICY) operation.said = `${operation.lawVersion}`;
+  operation.metadataVersion = metadata.policy?.terms.version ?? 0;
+  if (what === SETTING_POLICY) operation.logHash = `${operation.metadataVersion}`;
   continueWhenStored(step, pods, entry, operation);
 }

@@ -208,7 +208,7 @@ function findSpaceError(
 ): PodError | null {
   const freeBytes = node.config.manifest.podStorage!.availableBytes - pods.usedBytes - addedBytes;
   if (freeBytes < 0 && addedBytes > 0) return capacityError(because('pod-storage-full'));
-  const { owner } = entry.law.policy!.terms;
+  const { owner } = entry.metadata.policy!.terms;
   const unpaid = node.hooks.findAccountFault(node, now, owner, addedBytes);
   if (unpaid !== null) return capacityError(unpaid);
   return exceedsSpaceShare(node, owner, addedBytes, freeBytes)
@@ -234,5 +234,5 @@ function wasApplied({ wanted }: PodEntry, id: WriteId): boolean {
 function withVersion(node: Node, entry: PodEntry, version: Version): PodCopy {
   const { writer, writerBoot, n } = version;
   const added = { ...EMPTY_COPY, versions: [version], recent: [{ writer, writerBoot, n }] };
-  return mergeReplicas(node, mergeBaseOf(entry), added as unknown as PodCopy, hasLegalHold(entry.law));
+  return mergeReplicas(node, mergeBaseOf(entry), added as unknown as PodCopy, hasLegalHold(entry.metadata));
 }

@@ -84,7 +84,7 @@ export function podHoldings(node: Node, now: Now): Holding[] {
     const cause = causeOf(entry, findObstacles(node, heirs, entry, now));
     causes.set(cause, (causes.get(cause) ?? 0) + 1);
   }
-  const claims: Claim[] = [[`pods ${pure.idOf(node.self)} ${node.bootCount}`, pods.lawSeq]];
+  const claims: Claim[] = [[`pods ${pure.idOf(node.self)} ${node.bootCount}`, pods.metadataSeq]];
   const merged = [...pods.peerHosts].map(([peer, { boot, seen }]): Claim => [
     `pods ${pure.idOf(peer)} ${boot}`,
     seen,
@@ -100,9 +100,7 @@ export function podHoldings(node: Node, now: Now): Holding[] {
       what: because('unmoved-pod-rules'),
       heirs: ['pod-host'],
       claims: entries.length === 0 ? [] : claims,
-      stored: entries.every(
-        ({ lawSeq: metadataSeq, storedLawSeq: storedMetadataSeq }) => storedMetadataSeq >= metadataSeq,
-      )
+      stored: entries.every(({ metadataSeq, storedMetadataSeq }) => storedMetadataSeq >= metadataSeq)
         ? merged
         : [],
     },

@@ -30,9 +30,9 @@ export interface Heir {
 }
 
 export function listHeirs(node: Node, pods: PodHost, now: Now): Heir[] {
-  const { majority, peerHosts, circle: knownHosts } = pods;
+  const { majority, peerHosts, knownHosts } = pods;
   const { set } = majority.current;
-  // The member table forgets dead hosts, and `circle` never forgets those that have left.
+  // The member table forgets dead hosts, and `knownHosts` never forgets those that have left.
   const stored = set === null ? knownHosts : hostsIn(set);
   const known = new Set([...stored, ...membersOf(node, 'pod-host'), ...(node.config.podHosts ?? [])]);
   const places = placesOfPeerHosts(node, peerHosts, now);

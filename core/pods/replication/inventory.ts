@@ -52,7 +52,7 @@ export function onInventory(step: Step, pods: PodHost, { from, body }: Envelope<
   host.inventorySeen = seen;
   for (const { pod, print, keys } of replicas) {
     const entry = pods.entries.get(pod);
-    if (entry === undefined || entry.law.deletion !== null) continue;
+    if (entry === undefined || entry.metadata.deletion !== null) continue;
     const other = entry.others.get(from) ?? createReplicaPeer();
     // Equal checksums share one string, to save memory.
     other.print = print === entry.print ? entry.print : print;

@@ -76,7 +76,7 @@ export function onPodOffer(step: Step, pods: PodHost, envelope: Envelope<typeof 
   const offered = { source: replyAddressOf(envelope), pod, revision };
   const entry = pods.entries.get(pod);
   if (entry === undefined) return answerOffer(step, offered, WANTED);
-  const rule = placementRuleOf(entry.law);
+  const rule = placementRuleOf(entry.metadata);
   // An ineligible host never acknowledges. Otherwise two departing hosts could rely on each other and both erase.
   const mayStay = rule !== null && mayHold(rule, ownPlace(node, now));
   const copy = entry.wanted === null || isDamaged(entry) ? null : entry.copy;
@@ -86,7 +86,7 @@ export function onPodOffer(step: Step, pods: PodHost, envelope: Envelope<typeof 
   if (pods.pulls.get(pod)?.silences === 0 && isPulling(node, pods, now))
     return answerOffer(step, offered, PULLING);
   const hasContents =
-    copy !== null && (entry.contents === contents || knowsAll(node, copy, entry.law, writes));
+    copy !== null && (entry.contents === contents || knowsAll(node, copy, entry.metadata, writes));
   answerOffer(step, offered, hasContents ? RECORDS_WANTED : WANTED);
 }
 
@@ -94,7 +94,7 @@ export function onPodOffer(step: Step, pods: PodHost, envelope: Envelope<typeof 
 function knowsAll(
   { pure }: Node,
   { versions }: PodCopy,
-  metadata: PodEntry['law'],
+  metadata: PodEntry['metadata'],
   writes: readonly Dot[] | null,
 ): boolean {
   const isKnown = (write: Dot): boolean =>
@@ -145,7 +145,7 @@ function acceptReplica(step: Step, pods: PodHost, source: ReplyAddress, replica:
   const { policy, revision, listing = null } = replica;
   const pod = podIdOf(node.pure, policy.terms.owner, policy.terms.number);
   const offered = { source, pod, revision };
-  const entry = learnMetadata(step, pods, { pod, policy, deletion: null, book: NO_CONSENT_LOG });
+  const entry = learnMetadata(step, pods, { pod, policy, deletion: null, consentLog: NO_CONSENT_LOG });
   if (entry === null) return decline(step, offered, because('replica-policy-declined'));
 
   const held = listing === null ? null : heldChunksOf(entry);
@@ -153,7 +153,7 @@ function acceptReplica(step: Step, pods: PodHost, source: ReplyAddress, replica:
     chunksOf(version).every(({ hash }) => held!.has(hash) || !listing!.damaged.includes(hash));
   const copy =
     listing === null ? replica.copy : { ...replica.copy, versions: listing.versions.filter(isObtainable) };
-  const joined = mergeReplicas(node, mergeBaseOf(entry), copy, hasLegalHold(entry.law));
+  const joined = mergeReplicas(node, mergeBaseOf(entry), copy, hasLegalHold(entry.metadata));
   const needed = neededChunksOf(copy, joined);
   const missing = held === null ? [] : needed.filter(({ hash }) => !held.has(hash));
   const problem =
@@ -243,7 +243,7 @@ function findLackOfRoom(
 ): Reason | null {
   const { versions } = joined;
   const { availableBytes, maxPodBytes } = node.config.manifest.podStorage!;
-  const { owner } = entry.law.policy!.terms;
+  const { owner } = entry.metadata.policy!.terms;
   const addedBytes = bytesOf(joined) - bytesOf(entry.wanted) - (entry.staged?.reservedBytes ?? 0);
   const fits =
     versions.every((version) => sizeOf(version) <= maxPodBytes) &&
@@ -260,13 +260,13 @@ function findLackOfRoom(
 
 /** Returns true if the policy allows a replica here and this host's metadata is current. */
 function mayKeep(node: Node, pods: PodHost, entry: PodEntry, now: Now, isAsked: boolean): boolean {
-  const rule = placementRuleOf(entry.law);
+  const rule = placementRuleOf(entry.metadata);
   if (rule === null || isDeletedOrExpired(entry, now)) return false;
   return mayHold(rule, ownPlace(node, now)) && mayAcceptReplica(node, pods, now, isAsked);
 }
 
 function reasonDeclined(node: Node, entry: PodEntry, now: Now): Reason {
-  const rule = placementRuleOf(entry.law);
+  const rule = placementRuleOf(entry.metadata);
   if (rule === null || isDeletedOrExpired(entry, now)) return because('replica-of-deleted-pod');
   if (node.pods!.isQuarantined) return because('replica-quarantine');
   const { region } = node.config.manifest;

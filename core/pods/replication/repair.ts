@@ -81,10 +81,10 @@ function mayLackPolicies(node: Node, pods: PodHost, now: Now): boolean {
  * extend retention (R6.1-5), or after waiting `podMoveUs` for one. Unconfirmed clock jumps do not count.
  */
 function shouldErase(node: Node, pods: PodHost, entry: PodEntry, clock: Now): boolean {
-  if (mayLackPolicies(node, pods, clock)) return entry.law.deletion !== null;
+  if (mayLackPolicies(node, pods, clock)) return entry.metadata.deletion !== null;
   const now = confirmedTime(pods, clock);
   if (!isDeletedOrExpired(entry, now)) return false;
-  if (entry.law.deletion !== null || hasLease(node, pods, now)) return true;
+  if (entry.metadata.deletion !== null || hasLease(node, pods, now)) return true;
   const { podMoveUs } = node.config.parameters;
   return (
     runningUs(now) >= pods.readyUs + podMoveUs &&
@@ -102,7 +102,7 @@ function forgetFormerHolders(
   if (entry.others.size === 0) return;
   if (pods.works.entries().some(({ pod }) => pod === entry.pod)) return;
   // A tombstone stays in memory permanently, and has no holders.
-  if (entry.law.deletion !== null) entry.others.clear();
+  if (entry.metadata.deletion !== null) entry.others.clear();
   if (replicaRuleOf(entry) === null) return;
   for (const peer of [...entry.others.keys()])
     if (!holders.some((holder) => holder.peer === peer) && !mayHaveEncryptedReplica(node, entry, peer))
@@ -111,7 +111,7 @@ function forgetFormerHolders(
 
 /** Drops overwritten versions after a legal hold ends. The caller stores the change. */
 function dropSuperseded(entry: PodEntry): void {
-  const { law: metadata, copy, wanted } = entry;
+  const { metadata, copy, wanted } = entry;
   if (copy === null || wanted !== copy || metadata.policy === null || hasLegalHold(metadata)) return;
   const versions = currentVersionsOf(copy.versions);
   if (versions.length < copy.versions.length) entry.wanted = { ...copy, versions };

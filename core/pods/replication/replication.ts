@@ -137,11 +137,11 @@ function pushReplica(
   if (isConfirmed && (byWallUs > 0 || !mayHaveMore)) return;
   const isResting = isConfirmed || (!isUrgent && isIdle(node, entry, now, peer));
   const restUs = isResting ? node.config.parameters.podRepairAfterUs : RESEND_US;
-  if (other !== undefined && now.monoUs - other.toldUs < restUs) return;
+  if (other !== undefined && now.monoUs - other.reportedUs < restUs) return;
   if (!mayOffer(node, pods, entry, now, place, byWallUs)) return;
   const known = other ?? createReplicaPeer();
   const idleUs = isConfirmed || awaitsEncryption(entry) ? 0 : known.idleUs || Math.max(1, now.monoUs);
-  entry.others.set(peer, { ...known, toldUs: now.monoUs, idleUs });
+  entry.others.set(peer, { ...known, reportedUs: now.monoUs, idleUs });
   if (byWallUs > 0 && !awaitsEncryption(entry)) sendReplica(step, entry, peer, byWallUs);
   else sendOffer(step, pods, entry, peer);
 }
@@ -176,7 +176,7 @@ export function sendReplica(
   const copy = entry.copy ?? EMPTY_COPY;
   const { versions } = copy;
   const body: PodCopied = {
-    policy: entry.law.policy!,
+    policy: entry.metadata.policy!,
     copy: { ...copy, versions: [] },
     revision: entry.revision,
     byWallUs,
@@ -213,7 +213,7 @@ export function onChunkWanted(step: Step, pods: PodHost, envelope: Envelope<type
 export function onPodKept(step: Step, pods: PodHost, envelope: Envelope<typeof POD_KEPT>): PodEntry | null {
   const { node, now } = step;
   const { from, n } = envelope;
-  const { pod, revision, keeping, keys, law: metadata, isVerified } = envelope.body;
+  const { pod, revision, keeping, keys, metadata, isVerified } = envelope.body;
   const entry = pods.entries.get(pod);
   if (entry === undefined || envelope.origin !== node.self || envelope.originBoot !== node.bootCount) {
     countRefusal(node, REFUSAL_LATE);
@@ -242,7 +242,7 @@ export function onPodKept(step: Step, pods: PodHost, envelope: Envelope<typeof P
     const isKeyOnly = revision === 0 && entry.copy !== null;
     const hadCopy = other.revision >= entry.revision;
     // A host that has answered may be sent the next revision at once.
-    if (!(isKeyOnly && hadCopy)) other.toldUs = Math.max(0, now.monoUs - RESEND_US);
+    if (!(isKeyOnly && hadCopy)) other.reportedUs = Math.max(0, now.monoUs - RESEND_US);
     if (!isKeyOnly || hadCopy) other.idleUs = 0;
     other.revision = Math.max(other.revision, revision);
     if (isVerified === true && n >= entry.verifyFromN) other.verified = revision;

@@ -22,10 +22,10 @@ export function answerOffer(
   const entry = step.node.pods!.entries.get(pod);
   check?.(
     'state-consistent',
-    keeping !== KEPT || allowsStorage(placementRuleOf(entry!.law)!, step.node.config.manifest.region),
+    keeping !== KEPT || allowsStorage(placementRuleOf(entry!.metadata)!, step.node.config.manifest.region),
     'a replica in a forbidden region is acknowledged',
   );
-  const metadata = keeping === NOT_KEPT ? (entry?.law ?? null) : null;
-  const body: PodKept = { pod, revision, keeping, keys: [...(entry?.keys ?? [])], law: metadata, isVerified };
+  const metadata = keeping === NOT_KEPT ? (entry?.metadata ?? null) : null;
+  const body: PodKept = { pod, revision, keeping, keys: [...(entry?.keys ?? [])], metadata, isVerified };
   replyTo(step, source, POD_KEPT, body);
 }

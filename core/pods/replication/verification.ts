@@ -111,7 +111,7 @@ function readNext(step: Step, pods: PodHost, verification: Verification): number
 function answerWaiting(step: Step, pods: PodHost, { pod, waiting }: Verification): void {
   if (waiting.length === 0) return;
   const entry = pods.entries.get(pod)!;
-  const rule = placementRuleOf(entry.law);
+  const rule = placementRuleOf(entry.metadata);
   const isKept = entry.copy !== null && entry.wanted !== null && entry.destroying === 0;
   const mayStay = isKept && rule !== null && mayHold(rule, ownPlace(step.node, step.now));
   const keeping = !mayStay ? NOT_KEPT : mark('damage-stops-handover', isDamaged(entry)) ? WANTED : KEPT;
@@ -140,7 +140,7 @@ export function onRecordsVerified(
   const verification = pods.verifications.at(0);
   if (verification?.asking !== n) return;
   const { pod, waiting } = verification;
-  const { storing, storedLawSeq: storedMetadataSeq, lawSeq: metadataSeq } = pods.entries.get(pod)!;
+  const { storing, storedMetadataSeq, metadataSeq } = pods.entries.get(pod)!;
   const hasWriteFailed = storing === 0 && storedMetadataSeq < metadataSeq;
   if (!body.isIntact || hasWriteFailed)
     for (const { source, revision } of waiting.splice(0))

@@ -201,7 +201,7 @@ export function sendRequestError(
   else if (error instanceof SignatureError) sendUnsigned(response, error.message);
   else if (error instanceof Refusal || error instanceof PeerTableFull) {
     const code = error instanceof Refusal ? error.code : OVERLOADED;
-    const refused = { code, retryAfterUs: 1_000_000, detail: error.message, struck: [] };
+    const refused = { code, retryAfterUs: 1_000_000, detail: error.message, rejected: [] };
     sendRefused(live, response, code, refused, visit === null ? {} : { pod: visit.pod });
   } else sendKeyReused(response, error);
 }

@@ -117,7 +117,7 @@ async function passHorizon(node: Node): Promise<void> {
 }
 
 function refusal(code: ErrorCode, detail: Reason): Refused {
-  return { code, detail, retryAfterUs: 0, struck: [] };
+  return { code, detail, retryAfterUs: 0, rejected: [] };
 }
 
 /** Repeats the submission until a majority of key hosts has stored it. Returns null, or the reason why none has. */

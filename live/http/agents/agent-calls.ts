@@ -232,5 +232,5 @@ function isOf({ origin, originBoot, n }: Envelope, id: AgentId): boolean {
 }
 
 export function overloaded(detail: string): Refused {
-  return { code: OVERLOADED, retryAfterUs: 1_000_000, detail, struck: [] };
+  return { code: OVERLOADED, retryAfterUs: 1_000_000, detail, rejected: [] };
 }

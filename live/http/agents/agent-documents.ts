@@ -125,7 +125,7 @@ function signPermissions(
   const proposal: Proposal = { terms, signature: signHash(identity, hash) };
   const word = (lock: Lock, pod: string, decision: number, log: ConsentLog): ConsentReply => {
     const dated = { version: lastRevocation(log) + 1, wallUs: timeAfterWithdrawal(log, wallUs) };
-    const spoken = { by: owner, ...dated, said: decision, authorisation: EXPLICIT, detail: '', untilWallUs };
+    const spoken = { by: owner, ...dated, decision, authorisation: EXPLICIT, detail: '', untilWallUs };
     return { ...spoken, signature: signHash(identity, lockDecisionHash(pure, lock, pod, hash, spoken)) };
   };
   return pods.map((pod, i) => {

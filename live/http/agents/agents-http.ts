@@ -199,7 +199,7 @@ async function findAgent(
   else {
     const silent = found.silent.map((host) => nameOf(live, host)).join(', ');
     const detail = `no answer from ${silent}`.slice(0, 250);
-    const refused = { code: UNKNOWN_OUTCOME, retryAfterUs: 1_000_000, detail, struck: [] };
+    const refused = { code: UNKNOWN_OUTCOME, retryAfterUs: 1_000_000, detail, rejected: [] };
     sendRefused(live, response, UNKNOWN_OUTCOME, refused, { agent: name });
   }
   return null;

@@ -107,13 +107,13 @@ export class SignedAgents {
   private async findRefusal(person: Peer, pod: PodOfRequest, hasResultKey: boolean): Promise<Refused | null> {
     const { owner, number } = pod;
     const time = { timeLeftUs: LOOK_MS * 1_000, notAfterWallUs: (Date.now() + LOOK_MS) * 1_000 };
-    const body = { owner, number, told: EMPTY_CONSENT_LOG, taken: [], ...time };
+    const body = { owner, number, submitted: EMPTY_CONSENT_LOG, taken: [], ...time };
     const request = { person, ...requestIdOfKey('', null), ...payloadOf(POD_CONSENT, body), waitMs: LOOK_MS };
     const outcome = await this.visitors.ask(request);
     const refuse = (code: ErrorCode, why: Reason, retryAfterUs = 0): Refused => ({
       code,
       retryAfterUs,
-      struck: [],
+      rejected: [],
       detail:
         owner === person
           ? because('own-pod', number, why)
@@ -130,7 +130,7 @@ export class SignedAgents {
       // Nothing has been started yet, so the outcome is definite.
       return refuse(code === UNKNOWN_OUTCOME ? NOT_READY : code, detail, retryAfterUs);
     }
-    const { book: consentLog, hasSealed } = expectBody(outcome, POD_CONSENTED);
+    const { consentLog, hasSealed } = expectBody(outcome, POD_CONSENTED);
     const shut = this.findMissingConsent(person, pod, consentLog);
     if (shut !== null) return refuse(CONSENT_REQUIRED, shut);
     return hasSealed && !hasResultKey ? refuse(NO_ELIGIBLE_NODE, because('result-key-required')) : null;

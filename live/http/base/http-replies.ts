@@ -65,7 +65,7 @@ export function describeRefusal(
     retryable: isRetryable(code),
     retryAfterMs,
     ...describeReason(detailOf(code, refused)),
-    struck: (refused?.struck ?? []).map(({ peer, cluster, reason }) => ({
+    struck: (refused?.rejected ?? []).map(({ peer, cluster, reason }) => ({
       node: nameOf(live, peer),
       cluster,
       reason: REJECTION_REASONS[reason],
@@ -81,7 +81,7 @@ export function describeReason(reason: Reason): { readonly detail: string; reado
 
 /** The core's detail comes from the last node that it asked, which may be a bridge that found no offer at all. */
 function detailOf(code: ErrorCode, refused: Refused | null): Reason {
-  if (code === TRUST_TOO_LOW && refused?.struck.some(({ reason }) => reason === REJECTED_TRUST) === true)
+  if (code === TRUST_TOO_LOW && refused?.rejected.some(({ reason }) => reason === REJECTED_TRUST) === true)
     return because('nodes-below-trust');
   return refused?.detail ?? '';
 }

@@ -93,7 +93,7 @@ function errorOf(
   if (name === 'UNKNOWN_MODEL') return unknownModel(question.model);
   if (name === 'INVALID_REQUEST')
     return new ApiError(400, OPENAI_CODES.get(codeOf(detail)) ?? 'invalid_value', explain(detail));
-  const reasons = new Set(refused?.struck.map(({ reason }) => reason));
+  const reasons = new Set(refused?.rejected.map(({ reason }) => reason));
   // Suggest other regions only if a node rejected the region, and not for a debt or a missing peering.
   if (name === 'NO_ELIGIBLE_NODE' && reasons.size > 0 && !reasons.has(REJECTED_REGION)) {
     const message = `No node may serve this request: ${[...reasons].map((reason) => REJECTION_REASONS[reason]).join('; ')}.`;

@@ -94,7 +94,7 @@ function describeCouncil(live: LiveNode): CouncilResponse | null {
   if (!joined) return null;
   const archive = state.scopes.get(joined.charter)?.archive;
   if (archive === undefined) return { documents: [], names: {} };
-  const validators = new Set(archive.chain.rules.seats.map(({ teller: validator }) => ids.idOf(validator)));
+  const validators = new Set(archive.chain.rules.seats.map(({ validator }) => ids.idOf(validator)));
   return {
     documents: verifiableDocumentsIn(archive).map((document) => documentJson(document, ids)),
     names: Object.fromEntries([...names].filter(([id]) => validators.has(id))),

@@ -124,7 +124,7 @@ function describeListing({ driver, ids }: LiveNode, peer: Peer): NodeTrustReport
   if (index === null || slot < 0) return null;
   const now = driver.readClocks();
   const { manifest, attestations } = index.directory.at(slot);
-  const vouches = [...(index.book?.speakers.values() ?? [])].flatMap((issued) => issued.vouches);
+  const vouches = [...(index.trustLog?.speakers.values() ?? [])].flatMap((issued) => issued.vouches);
   return {
     level: trustAt(driver.node, index, now, slot),
     claimed: manifest.claimedTrust,

@@ -79,7 +79,7 @@ export function routeVouchers(
         live,
         response,
         UNKNOWN_OUTCOME,
-        { code: UNKNOWN_OUTCOME, detail, retryAfterUs: 0, struck: [] },
+        { code: UNKNOWN_OUTCOME, detail, retryAfterUs: 0, rejected: [] },
         {},
       );
     };

@@ -46,7 +46,7 @@ const LATE: Pick<RequestOutcome, 'code' | 'answer' | 'refused'> = {
     code: DEADLINE_EXCEEDED,
     retryAfterUs: 0,
     detail: 'the deadline passed before the answer could be given',
-    struck: [],
+    rejected: [],
   } satisfies Refused,
 };
 

@@ -254,7 +254,7 @@ export class GatewayUser implements LocalUser {
             code: OVERLOADED,
             retryAfterUs: 1_000_000,
             detail,
-            struck: [],
+            rejected: [],
           });
       }
       const cancel = (): void => {
@@ -371,7 +371,7 @@ export class GatewayUser implements LocalUser {
 
 function refuseKeyInUse({ person, boot, n, question, priority }: PendingRequest): RequestOutcome {
   const detail = 'the stream of this Idempotency-Key has already begun; use a new key';
-  const refused = { code: INVALID_REQUEST, retryAfterUs: 0, detail, struck: [] };
+  const refused = { code: INVALID_REQUEST, retryAfterUs: 0, detail, rejected: [] };
   const nowUs = Date.now() * 1_000;
   const outcome = { code: INVALID_REQUEST, answer: null, refused, receipt: null };
   return { person, boot, n, question, priority, askedWallUs: nowUs, endedWallUs: nowUs, ...outcome };

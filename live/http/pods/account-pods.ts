@@ -44,7 +44,7 @@ export function routeAccountPods(app: Express, live: LiveNode, authenticator: Au
 
 export function listPods(node: Node, account: Peer, now: Now): HostedPods {
   const pods: HostedPod[] = [];
-  for (const { law: metadata, copy } of node.pods!.entries.values()) {
+  for (const { metadata, copy } of node.pods!.entries.values()) {
     const named = metadata.policy?.terms ?? metadata.deletion;
     if (named?.owner !== account) continue;
     const ending = metadata.deletion?.signature.startsWith(ORDERED) ? 'erased' : 'deleted';

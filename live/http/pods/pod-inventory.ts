@@ -50,8 +50,8 @@ export function routeOwnPods(app: Express, live: LiveNode, authenticator: Authen
     const most = from === null ? Infinity : PODS_PER_PAGE;
     const all = listOwnedPods(node.pods!, visit.owner, from ?? 0, most + 1).map((entry) => ({
       number: podNameOf(entry).number,
-      policy: entry.law.policy,
-      deletion: entry.law.deletion,
+      policy: entry.metadata.policy,
+      deletion: entry.metadata.deletion,
       entry,
     }));
     const page = all.slice(0, most);
@@ -101,8 +101,8 @@ export function routeInventory(app: Express, live: LiveNode, authenticator: Auth
       })),
       maxPodBytes: node.config.manifest.podStorage!.maxPodBytes,
       ...(entry !== undefined && isDamaged(entry) ? { isDamaged: true } : {}),
-      policyVersion: entry?.law.policy?.terms.version ?? 0,
-      isDeleted: entry !== undefined && entry.law.deletion !== null,
+      policyVersion: entry?.metadata.policy?.terms.version ?? 0,
+      isDeleted: entry !== undefined && entry.metadata.deletion !== null,
       ...(node.pods!.isQuarantined ? { isQuarantined: true } : {}),
     });
   });

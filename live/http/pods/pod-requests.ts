@@ -93,5 +93,5 @@ function keyOf(person: Peer, boot: number, n: number): string {
 }
 
 function overloaded(detail: string): Refused {
-  return { code: OVERLOADED, retryAfterUs: 1_000_000, detail, struck: [] };
+  return { code: OVERLOADED, retryAfterUs: 1_000_000, detail, rejected: [] };
 }

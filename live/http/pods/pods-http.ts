@@ -134,7 +134,7 @@ class PodHandlers {
     const contents = found.copy.versions.map(({ content }) => this.live.contents.get(content));
     if (contents.some((bytes) => bytes === undefined)) {
       const detail = 'the gateway no longer has the contents; retry the read';
-      const refused = { code: UNKNOWN_OUTCOME, retryAfterUs: 0, detail, struck: [] };
+      const refused = { code: UNKNOWN_OUTCOME, retryAfterUs: 0, detail, rejected: [] };
       sendRefused(this.live, response, UNKNOWN_OUTCOME, refused, { pod: visit.pod });
       return;
     }
@@ -174,7 +174,7 @@ class PodHandlers {
       const body = {
         owner,
         number,
-        told: fromJson(consentLogShape, submitted, ids, 'consent.told') as ConsentLog,
+        submitted: fromJson(consentLogShape, submitted, ids, 'consent.told') as ConsentLog,
         taken: fromJson(vectorShape, taken, ids, 'consent.taken') as Vector,
         ...timeOf(visit),
       };
@@ -194,7 +194,7 @@ class PodHandlers {
       if (typeof signature !== 'string' || signature.length > 256)
         throw new JsonError('deletion.signature: the signature of the owner is expected');
       const { owner, number } = visit;
-      const body = { deletion: { owner, number, signature }, circle: [], ...timeOf(visit) };
+      const body = { deletion: { owner, number, signature }, knownHosts: [], ...timeOf(visit) };
       const outcome = await this.ask(visit, kinds.POD_DELETE, body);
       const isPending =
         outcome !== null && 'body' in outcome && !expectBody(outcome, kinds.POD_DELETED).isCertified;

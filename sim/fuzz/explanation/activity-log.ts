@@ -71,7 +71,7 @@ export class ActivityLog implements Watcher {
 
   onSent(world: World, envelope: Envelope): void {
     if (envelope.kind !== kinds.REFUSED || world.machines[envelope.from] === undefined) return;
-    const { code, detail, struck: rejected } = envelope.body;
+    const { code, detail, rejected } = envelope.body;
     // A failed search has no reason of its own, but one for each rejected candidate.
     const reasons = detail === '' ? rejected.map(({ reason }) => because(REJECTION_CODES[reason])) : [detail];
     const caller = world.machines[envelope.to]?.spec.name ?? 'a client';

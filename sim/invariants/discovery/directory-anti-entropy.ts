@@ -101,7 +101,7 @@ export class DirectoryAntiEntropyCheck extends InternalCheck {
   /** If a withdrawn vouch left the checksum unchanged, an index node that missed the withdrawal would never learn of it. */
   private checkSum(world: World, { node, spec, adversary }: Machine, { sum }: TestimonySum): void {
     if (adversary !== null) return;
-    const signatures = [...(node.index?.book?.speakers.values() ?? [])]
+    const signatures = [...(node.index?.trustLog?.speakers.values() ?? [])]
       .flatMap(({ vouches, audits }) => [...vouches, ...audits].map(({ signature }) => signature))
       .sort((left, right) => (left < right ? -1 : 1))
       .join();

@@ -26,7 +26,7 @@ export function isHandingOver(world: World, machine: Machine): boolean {
 
 /** Returns the policies that a host may be applying: the one on its disk, and all later ones. */
 export function policiesKnownTo({ disk }: Machine, { id, policies }: OwnedPod): OwnedPolicy[] {
-  return policies.slice((disk.records.get(`pod-law/${id}`)?.podLaw?.policy?.terms.version ?? 1) - 1);
+  return policies.slice((disk.records.get(`pod-law/${id}`)?.podMetadata?.policy?.terms.version ?? 1) - 1);
 }
 
 /** Returns true if a pod should have two replicas, and two other hosts remain eligible for it. They may be down or full. */
@@ -50,7 +50,7 @@ function isKnownToStay(world: World, host: Machine, other: Machine): boolean {
     return false;
   if (!isMemberOnDisk(world, other) || isHandingOver(world, other) || knowsGone(host, peer)) return false;
   const { isKnown, reply } = viewOf(host, peer);
-  const disks = host.disk.records.get('pods')?.circle?.majority?.set?.disks ?? [];
+  const disks = host.disk.records.get('pods')?.knownHosts?.majority?.set?.disks ?? [];
   if (!isKnown && !disks.some((one) => one.host === peer && isCounted(one))) return false;
   const level = Math.min(
     reply?.trust ?? spec.claimedTrust,
@@ -181,7 +181,9 @@ export function mayLackPolicies(world: World, cluster: number, there: readonly M
 
 /** Returns true if a host has stored no metadata yet, and requests from before its last boot may still arrive. */
 function hasNewDisk({ stepper }: World, host: Machine): boolean {
-  return !host.disk.records.get('pods')?.circle?.seenWallUs && stepper.clockOf(host).monoUs < OLD_REQUESTS_US;
+  return (
+    !host.disk.records.get('pods')?.knownHosts?.seenWallUs && stepper.clockOf(host).monoUs < OLD_REQUESTS_US
+  );
 }
 
 function lacksSeed(world: World, { node }: Machine): boolean {
@@ -191,5 +193,5 @@ function lacksSeed(world: World, { node }: Machine): boolean {
 }
 
 export function majorityOn({ disk }: Machine): StoredHostSet | null {
-  return disk.records.get('pods')?.circle?.majority ?? null;
+  return disk.records.get('pods')?.knownHosts?.majority ?? null;
 }

@@ -26,7 +26,7 @@ export function exceedsValidatorLimit(world: World, owner: string, sinceUs: numb
     if (next === undefined) return false;
     const voters = world.writtenDecisions.votersOn(machine, scope, next);
     const isVoter = ({ peer }: Machine): boolean =>
-      voters.some(({ teller: validator }) => validator === world.identities.idOf(peer));
+      voters.some(({ validator }) => validator === world.identities.idOf(peer));
     return areTooMany(world, faulty.filter(isVoter), voters.length);
   });
 }

@@ -81,7 +81,7 @@ function joinsOf({ writtenDecisions, scopes }: World, machine: Machine): Effect[
 function owesReport(world: World, { machine, scope, log: { decisions } }: WrittenLog): boolean {
   const id = world.identities.idOf(machine.peer);
   const seats = world.writtenDecisions.votersOn(machine, scope, decisions.length + 1);
-  const seat = seats.find(({ teller: validator }) => validator === id);
+  const seat = seats.find(({ validator }) => validator === id);
   const last = joinsOf(world, machine).at(-1);
   if (seat === undefined || last === undefined || last.untilWallUs < NEVER_US) return false;
   if (world.stepper.clockOf(machine).wallUs < last.fromWallUs) return false;

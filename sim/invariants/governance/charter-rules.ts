@@ -58,9 +58,10 @@ function findRulesError(decisions: DecidedSettings, view: View, ids: Ids): strin
 function findVoter(decisions: DecidedSettings, { machine, scope, chain }: View, ids: Ids): string | null {
   const { electorate, height } = chain;
   const voters = decisions.votersOn(machine, scope, height + 1);
-  const isRight = electorate.every(({ operator, teller: validator, place }) =>
+  const isRight = electorate.every(({ operator, validator, place }) =>
     voters.some(
-      (one) => one.whom === ids.idOf(operator) && one.teller === ids.idOf(validator) && one.place === place,
+      (one) =>
+        one.whom === ids.idOf(operator) && one.validator === ids.idOf(validator) && one.place === place,
     ),
   );
   return isRight && electorate.length === voters.length

@@ -119,14 +119,15 @@ export function findInForce(
  * Returns true if validators must accept the appointment: it is the operator's latest, and its node belongs to no other
  * past, present or future operator.
  */
-export function isAppointed(chain: Chain, { operator, teller: validator, version }: Appointment): boolean {
+export function isAppointed(chain: Chain, { operator, validator, version }: Appointment): boolean {
   const seated = chain.effects.flatMap(({ change }) =>
-    change.teller === null || change.subject === null
+    change.validator === null || change.subject === null
       ? []
-      : [{ operator: change.subject, teller: change.teller }],
+      : [{ operator: change.subject, validator: change.validator }],
   );
-  const isTaken = [...chain.charter.tellers, ...seated].some(
-    (seat) => seat.operator !== operator && (chain.appointed.get(seat.operator) ?? seat).teller === validator,
+  const isTaken = [...chain.charter.validators, ...seated].some(
+    (seat) =>
+      seat.operator !== operator && (chain.appointed.get(seat.operator) ?? seat).validator === validator,
   );
   return (
     version > (chain.appointed.get(operator)?.version ?? 0) &&

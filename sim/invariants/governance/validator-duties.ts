@@ -24,7 +24,7 @@ export const UNVOTED: readonly number[] = [SEATED, UNSEATED, ...DECLARED];
 
 /** Returns the validator's next Tendermint step while a decision is pending (R8.2-5). */
 export function findStep({ held }: Holding, operator: Peer): Duty | null {
-  const { closing, archive } = held;
+  const { consensus: closing, archive } = held;
   const { chain, open } = archive;
   if (closing?.height !== chain.height + 1) return null;
   const { round, step, isWhole, entriesFrom } = closing;

@@ -31,7 +31,7 @@ export class ValidatorLivenessCheck extends InternalCheck {
     for (const holding of decidingNodes(world)) {
       const { machine, scope, held } = holding;
       const { chain, open } = held.archive;
-      const seat = chain.electorate.find(({ teller: validator }) => validator === machine.node.self);
+      const seat = chain.electorate.find(({ validator }) => validator === machine.node.self);
       if (seat === undefined) continue;
       const documents = [...open.values()];
       const isAble =
@@ -47,13 +47,13 @@ export class ValidatorLivenessCheck extends InternalCheck {
       // A sole validator that has lost its state must first hear from every member.
       const mayWait =
         chain.electorate.length === 1 &&
-        held.closing?.wholeFrom === null &&
+        held.consensus?.wholeFrom === null &&
         !isSettled(world, machine.cluster, world.nowUs);
       const what =
         isAble && !mayWait && machine.node.features.writes === null ? findDue(world, holding) : null;
       const hasVoted = documents.some(({ vote }) => vote?.operator === seat.operator);
       // Later rounds have longer timeouts, which the 'step' duty checks.
-      const isLater = held.closing?.height === chain.height + 1 && held.closing.round > 0;
+      const isLater = held.consensus?.height === chain.height + 1 && held.consensus.round > 0;
       const first =
         what === null || hasVoted || isLater ? null : { what: `vote on ${what}`, waitUs: OFFER_US };
       this.check(world, holding, 'first', first);

@@ -151,7 +151,7 @@ export class ValidatorSafetyCheck extends InternalCheck {
         ? Math.min(validator.soundBoot, bootCount)
         : bootCount;
     const isNew = electorate.some(
-      ({ teller: one, boot }) => one === peer && boot >= sinceBoot && boot <= bootCount,
+      ({ validator: one, boot }) => one === peer && boot >= sinceBoot && boot <= bootCount,
     );
     const isAnswered =
       electorate.length <= 3 ? size >= electorate.length - 1 : isQuorum(size + 1, electorate.length);
@@ -185,8 +185,8 @@ export class ValidatorSafetyCheck extends InternalCheck {
       if (!record?.feature || !key.endsWith('/closing')) continue;
       const { scopes } = node.features.governance ?? {};
       const held = scopes?.get(key.split('/')[1]);
-      if (!held?.closing) continue;
-      const { closing } = held;
+      if (!held?.consensus) continue;
+      const { consensus: closing } = held;
       // Record the state now, because the validator's seat may be gone by the next tick.
       this.look(world, machine, held);
       this.written.set(record.feature.document, closing);
@@ -235,7 +235,7 @@ export class ValidatorSafetyCheck extends InternalCheck {
       round <= progress.earlierRound && !mayForget(progress.sinceUs);
     const revisited = 'for an entry in a round that it had reached before it restarted';
     if (vote.entry === NONE)
-      return isRevisited(held.closing!.entriesFrom ?? Infinity) ? `is ready to vote ${revisited}` : null;
+      return isRevisited(held.consensus!.entriesFrom ?? Infinity) ? `is ready to vote ${revisited}` : null;
     if (this.writtenIn.get(nameOfVote(machine.peer, vote))! < machine.bootCount) return null;
     if (validator.isUnsure) return 'votes for an entry while it may have forgotten its earlier votes';
     if (isRevisited(vote.round)) return `votes ${revisited}`;
@@ -320,7 +320,7 @@ function nameOfVote(peer: Peer, { chain, height, round, isPrecommit, entry }: Vo
   return `${peer} ${chain} ${height} ${round} ${isPrecommit} ${entry}`;
 }
 
-type StoredState = NonNullable<Governance['closing']>;
+type StoredState = NonNullable<Governance['consensus']>;
 type VoteTerms = StoredState['votes'][number];
 type Step = Pick<Vote, 'round' | 'isPrecommit'>;
 

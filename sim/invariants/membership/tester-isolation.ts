@@ -48,5 +48,5 @@ export class TesterIsolationCheck extends Guarantee {
 
 function findRole({ disk: { records } }: Machine, tester: number): string | null {
   if (records.get('membership')?.membership?.known.some(({ peer }) => peer === tester)) return 'a member';
-  return records.get('pods')?.circle?.hosts.includes(tester) ? 'a pod host' : null;
+  return records.get('pods')?.knownHosts?.hosts.includes(tester) ? 'a pod host' : null;
 }

@@ -78,7 +78,7 @@ export class FairSharesCheck extends Guarantee {
     machine: Machine,
     call: Call,
     request: UserRequest,
-    { detail, struck: rejected }: Refused,
+    { detail, rejected }: Refused,
   ): string | null {
     const reason = codeOf(detail);
     if (call.kind === RUN) {

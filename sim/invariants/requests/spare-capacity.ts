@@ -66,7 +66,7 @@ export class SpareCapacityCheck extends Guarantee {
       this.times.of(by).onStarted(envelope.n, call, timerUs(world, by));
     const request = isRefusal ? world.users.requestOf(envelope) : null;
     if (!isRefusal || request === null || call === undefined) return;
-    const { code, detail, struck: rejected, retryAfterUs } = envelope.body;
+    const { code, detail, rejected, retryAfterUs } = envelope.body;
     const reason = codeOf(detail) ?? '';
     const isRouter = call.kind !== RUN;
     const excused = this.excused.get(request) ?? [];

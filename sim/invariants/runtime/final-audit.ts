@@ -88,7 +88,7 @@ function findModelError(world: World, task: ModelTask): Failure {
  */
 function metDefectiveVersion({ scenario }: World, { ask, last }: ModelTask): boolean {
   const versions = scenario.models.find(({ name }) => name === ask.model)?.moves?.versions ?? [];
-  const failures = last?.refused?.struck.filter(({ reason }) => reason === REJECTED_REFUSED) ?? [];
+  const failures = last?.refused?.rejected.filter(({ reason }) => reason === REJECTED_REFUSED) ?? [];
   return (
     failures.length > scenario.parameters.retries && versions.some(({ failsPpm }) => failsPpm === 1_000_000)
   );

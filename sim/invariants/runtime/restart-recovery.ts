@@ -140,7 +140,7 @@ export class RestartRecoveryCheck extends InternalCheck {
     }
     for (const machine of world.machines) {
       const { index } = machine.node;
-      if (index !== null && index.book !== null) this.checkConduct(world, machine);
+      if (index !== null && index.trustLog !== null) this.checkConduct(world, machine);
       if (index === null || index.evidence.size === 0 || machine.wire !== null) continue;
       if (healthyForUs(world, machine) < LATE_US || wasDiskReplaced(machine)) continue;
       if (hasLostPart(machine)) continue;
@@ -173,7 +173,7 @@ export class RestartRecoveryCheck extends InternalCheck {
     const { node, disk, spec } = machine;
     const everyUs = node.config.parameters.conductSaveUs + LATE_US;
     if (healthyForUs(world, machine) < everyUs + AGAIN_US || hasLostPart(machine)) return;
-    if (![...node.index!.book!.conduct.values()].some(({ observedUs }) => observedUs > LATE_US)) return;
+    if (![...node.index!.trustLog!.conduct.values()].some(({ observedUs }) => observedUs > LATE_US)) return;
     this.checked++;
     const keptWallUs = disk.records.get(CONDUCT)?.conduct?.atWallUs ?? -Infinity;
     if (world.stepper.clockOf(machine).wallUs - keptWallUs > everyUs)
@@ -236,7 +236,7 @@ function findLost(node: Node, { membership, affiliation, evidence, conduct }: Di
     if (!node.index.evidence.has(evidence.first.manifest.id)) return 'its proofs of equivocation';
   if (conduct === null || wallUs - conduct.atWallUs > conductKeptUs / 2) return null;
   const isLost = conduct.subjects.some(({ subject, observedUs, awayUs }) => {
-    const now = node.index!.book?.conduct.get(subject);
+    const now = node.index!.trustLog?.conduct.get(subject);
     return now === undefined || now.observedUs < observedUs || now.awayUs < awayUs;
   });
   return isLost ? 'the uptime of vouched nodes' : null;

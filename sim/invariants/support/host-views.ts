@@ -63,7 +63,7 @@ export const hostViews = {
       view.isKnown = true;
       // A request after the longest suspicion shows that the host has refuted it.
       if (monoUs > (view.doubt?.untilUs ?? 0)) view.doubt = null;
-      if (!body.wantsLaws) return;
+      if (!body.wantsMetadata) return;
       view.isBehind = view.reply !== null && view.reply.seen !== body.seen;
       view.askedBoot = originBoot;
       view.askedN = n;
@@ -132,5 +132,5 @@ export function refusesRequests(machine: Machine): boolean {
 
 /** Returns the pod hosts that a host has stored as known. */
 export function knownHostsOn({ disk }: Machine): readonly number[] {
-  return disk.records.get('pods')?.circle?.hosts ?? [];
+  return disk.records.get('pods')?.knownHosts?.hosts ?? [];
 }

@@ -12,7 +12,7 @@ export function copyOn({ disk }: Machine, pod: string): PodCopy | null {
 }
 
 export function policiesOn({ disk }: Machine, pod: string): PodMetadata | null {
-  return disk.records.under('pod-law', pod)?.podLaw ?? null;
+  return disk.records.under('pod-law', pod)?.podMetadata ?? null;
 }
 
 export function podHostsOf({ machines }: World, cluster: number): Machine[] {

@@ -67,16 +67,16 @@ export function surelyHasTrust(world: World, peer: number, least: number): boole
 
 /** Returns the trust level that a node must assume for itself: a valid level from an index node, or else the attested level. */
 export function ownLevelOf(world: World, machine: Machine): number {
-  const { toldLevel, toldUntilUs } = machine.node.presence;
+  const { reportedLevel: reportedLevel, reportedUntilUs: reportedUntilUs } = machine.node.presence;
   const ceiling = ceilingAppliedBy(world, machine, machine.peer);
-  if (world.stepper.clockOf(machine).monoUs >= toldUntilUs) {
+  if (world.stepper.clockOf(machine).monoUs >= reportedUntilUs) {
     const needsAudit = mayNeedAudit(world, machine);
     if ((needsAudit || mayHaveRisen(world, machine)) && world.operators.isVerifiedAt(machine, machine))
       return VERIFIED;
     if (!isAttested(world, machine)) return 1;
     return Math.min(trustOf(world, machine.peer), ceiling, needsAudit ? COMMUNITY : VERIFIED);
   }
-  return Math.min(Math.max(1, machine.spec.claimedTrust), toldLevel, ceiling);
+  return Math.min(Math.max(1, machine.spec.claimedTrust), reportedLevel, ceiling);
 }
 
 /** Returns the trust ceiling that a node has in memory for a peer. Guarantees use `ceilingKnownTo`. */

@@ -26,7 +26,7 @@ import { auditsOf } from './trust-history.ts';
 import { COMMUNITY, MILLION, PEER, VERIFIED } from '../support/constants.ts';
 
 type Index = NonNullable<Machine['node']['index']>;
-type TrustLog = NonNullable<Index['book']>;
+type TrustLog = NonNullable<Index['trustLog']>;
 
 /** Recomputes trust levels from an index node's uptime records and documents, which `trust-level-evidence` checks (R8.1-2, R8.1-3). */
 export class LevelAssignmentCheck extends InternalCheck {
@@ -74,11 +74,11 @@ export class LevelAssignmentCheck extends InternalCheck {
     if (received !== null) {
       this.received = null;
       const untilUs = monoUs + Math.min(received.holdsUs, config.parameters.levelUs);
-      if (presence.toldLevel !== Math.max(1, received.level) || presence.toldUntilUs !== untilUs)
+      if (presence.reportedLevel !== Math.max(1, received.level) || presence.reportedUntilUs !== untilUs)
         this.violate(world, `${machine.spec.name} does not adopt the trust level that it was sent`);
     }
     // The index node has just recomputed all levels.
-    if (index !== null && index.book?.countedUs === monoUs && machine.wire === null && isHonest(machine))
+    if (index !== null && index.trustLog?.countedUs === monoUs && machine.wire === null && isHonest(machine))
       this.checkLevels(world, machine, index, monoUs);
   }
 
@@ -88,14 +88,15 @@ export class LevelAssignmentCheck extends InternalCheck {
     if (kind !== FOUND && kind !== LEVEL) return;
     const machine = world.machines[from];
     const { index } = machine.node;
-    if (index === null || index.book === null || machine.wire !== null || machine.adversary !== null) return;
+    if (index === null || index.trustLog === null || machine.wire !== null || machine.adversary !== null)
+      return;
     const { wallUs, monoUs } = world.stepper.clockOf(machine);
     const names = (peer: number, how: string): void =>
       this.violate(world, `${machine.spec.name} gives ${world.machines[peer].spec.name} ${how}`);
     if (kind === LEVEL) {
-      this.reportTimesIn(index.book).set(to, monoUs);
+      this.reportTimesIn(index.trustLog).set(to, monoUs);
       const { level, holdsUs } = body;
-      const earned = index.book.earned.get(to);
+      const earned = index.trustLog.earned.get(to);
       const dueUs = Math.min(machine.node.config.parameters.levelUs, (earned?.untilWallUs ?? 0) - wallUs);
       if (level !== earned?.level || holdsUs !== dueUs)
         names(to, 'a level or validity period that differs from its records');
@@ -120,7 +121,7 @@ export class LevelAssignmentCheck extends InternalCheck {
   }
 
   private checkLevels(world: World, machine: Machine, index: Index, monoUs: number): void {
-    const trustLog = index.book!;
+    const trustLog = index.trustLog!;
     const { wallUs } = world.stepper.clockOf(machine);
     const reportedUs = this.reportTimesIn(trustLog);
     const judge = (peer: number): void => {
@@ -181,7 +182,7 @@ function worthOf(world: World, index: Index, peer: number, wallUs: number): numb
   const slot = index.directory.slotOf(peer);
   if (slot < 0) return 0;
   const attested = attestedIn(world, index, peer, wallUs);
-  const earned = index.book?.earned.get(peer) ?? { level: attested, untilWallUs: Infinity };
+  const earned = index.trustLog?.earned.get(peer) ?? { level: attested, untilWallUs: Infinity };
   const level = wallUs < earned.untilWallUs ? earned.level : Math.min(attested, earned.level);
   return Math.max(1, Math.min(index.directory.at(slot).manifest.claimedTrust, level));
 }
@@ -189,7 +190,7 @@ function worthOf(world: World, index: Index, peer: number, wallUs: number): numb
 /** Computes a node's level by the steps of R8.1-3. */
 function levelOf(world: World, machine: Machine, peer: number, wallUs: number): number {
   const { node } = machine;
-  const { book: trustLog, evidence } = node.index!;
+  const { trustLog, evidence } = node.index!;
   const { speakers, conduct } = trustLog!;
   const rules = node.config.parameters;
   const inForceBy = (voucher: number) =>

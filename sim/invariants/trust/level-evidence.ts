@@ -51,7 +51,7 @@ export class LevelEvidenceCheck extends InternalCheck {
     if (from !== speaker && !world.machines[from].spec.types.includes('index')) return;
     // Only an attested level entitles a node to vouch. A level earned through vouches does not.
     if (world.machines[speaker].spec.attestedTrust < COMMUNITY) return;
-    const speakers = machine.node.index.book?.speakers;
+    const speakers = machine.node.index.trustLog?.speakers;
     const isRoom = speakers === undefined || speakers.size < machine.node.config.parameters.maxSpeakers;
     const isTaken = isRoom || speakers.has(ownPeerOf(world, machine, speaker));
     // A leaving node still accepts its own messages.
@@ -89,7 +89,8 @@ export class LevelEvidenceCheck extends InternalCheck {
   override onTick(world: World): void {
     this.settle(world);
     for (const machine of world.machines)
-      if (isHonest(machine) && (machine.node.index?.book ?? null) !== null) this.checkConduct(world, machine);
+      if (isHonest(machine) && (machine.node.index?.trustLog ?? null) !== null)
+        this.checkConduct(world, machine);
     if (world.scenario.vouches === undefined) return;
     for (const machine of world.machines) {
       if (machine.node.config.vouches.length === 0) continue;
@@ -104,7 +105,7 @@ export class LevelEvidenceCheck extends InternalCheck {
   }
 
   private checkConduct(world: World, machine: Machine): void {
-    const { book: trustLog, directory } = machine.node.index!;
+    const { trustLog, directory } = machine.node.index!;
     for (const { vouches } of trustLog!.speakers.values())
       for (const vouch of vouches) {
         const [by, of] = [vouch.voucher, vouch.subject].map((peer) => worldPeerOf(world, machine, peer));
@@ -139,7 +140,7 @@ export class LevelEvidenceCheck extends InternalCheck {
     const { vouches } = node.config;
     if (node.affiliation !== null) return;
     // A node with an assigned level may have been demoted or may have forgotten a promotion, and then does not vouch.
-    if (node.presence.toldUntilUs > 0 || spec.attestedTrust < COMMUNITY) return;
+    if (node.presence.reportedUntilUs > 0 || spec.attestedTrust < COMMUNITY) return;
     if (!vouches.some(({ signature }) => this.signed.has(signature))) return;
     const wallUs = WALL_EPOCH_US + world.nowUs + clock.wallOffsetUs;
     for (const { subject, version, signature, fromWallUs } of vouches) {

@@ -153,7 +153,7 @@ export class ConsentFlows implements Actor {
     const code = kind === REFUSED ? body.code : null;
     if (flow === null) {
       if (code === null && act === 'receipts') this.takeOver(pod, expectBody(envelope, POD_CONSENTED));
-    } else if (kind !== REFUSED) this.onReply(flow, act, expectBody(envelope, POD_CONSENTED).book);
+    } else if (kind !== REFUSED) this.onReply(flow, act, expectBody(envelope, POD_CONSENTED).consentLog);
     else if (code === CONSENT_REQUIRED && act === 'ask') this.learn(flow, EMPTY_CONSENT_LOG);
     // The pod has been deleted or has expired.
     else if (code === NO_ELIGIBLE_NODE && isGone(this.world, pod)) this.giveUp(flow);
@@ -202,13 +202,13 @@ export class ConsentFlows implements Actor {
     if (permission !== null) {
       flow.permission = permission;
       this.settle(flow, 'permitted');
-    } else if (consentRequest !== undefined && understood?.said === 0 && decided?.said === 0) {
+    } else if (consentRequest !== undefined && understood?.decision === 0 && decided?.decision === 0) {
       const { proposal } = last;
       flow.permission = { proposal, pattern: null, understood, decided } as Permission;
       this.settle(flow, 'permitted');
-    } else if (understood?.said === 2 || decided?.said === 3) this.settle(flow, 'refused');
+    } else if (understood?.decision === 2 || decided?.decision === 3) this.settle(flow, 'refused');
     else if (this.world.nowUs >= flow.begunUs + TIMEOUT_US) this.settle(flow, 'refused');
-    else if (understood?.said === 1 || decided?.said === 2 || consentRequest === undefined)
+    else if (understood?.decision === 1 || decided?.decision === 2 || consentRequest === undefined)
       this.propose(flow, consentRequest !== undefined);
     else this.schedule(flow, PROPOSER_LOOKS, POLL_US);
   }
@@ -347,7 +347,7 @@ export class ConsentFlows implements Actor {
     const { by, ...rest } = flow.pattern === null ? plain : delegateReplyTerms(this.world, flow);
     const word = signConsentReply(identities, lock, id, round.proposal, by, {
       version,
-      said: decision,
+      decision,
       detail,
       ...rest,
     });
@@ -377,7 +377,7 @@ export class ConsentFlows implements Actor {
     const round = rounds[rounds.length - 1];
     round.veto ??= signConsentReply(identities, SECOND_LOCK, pod.id, round.proposal, pod.owner, {
       version: Math.max(round.decided?.version ?? 0, pod.revokedTo) + 1,
-      said: REJECTED,
+      decision: REJECTED,
       wallUs: podOwners.deviceWallUs(pod, index),
     });
     const { proposal, veto } = round;

@@ -86,7 +86,7 @@ export class ConsentRequests {
       n: own.length + 1,
       askedUs: nowUs,
       dueUs: nowUs + TIMEOUT_US,
-      body: { owner, number, told: { ...EMPTY_CONSENT_LOG, ...consentLog }, taken, ...time },
+      body: { owner, number, submitted: { ...EMPTY_CONSENT_LOG, ...consentLog }, taken, ...time },
       gateway: 0,
       attempt: 0,
       endedUs: 0,

@@ -42,7 +42,7 @@ export function signConsentReply(
   by: Peer,
   changes: Partial<ConsentReply> = {},
 ): ConsentReply {
-  const plain = { version: 1, said: lock === FIRST_LOCK ? UNDERSTOOD : EXECUTE, authorisation: EXPLICIT };
+  const plain = { version: 1, decision: lock === FIRST_LOCK ? UNDERSTOOD : EXECUTE, authorisation: EXPLICIT };
   const { untilWallUs } = proposal.terms;
   const terms = { by, ...plain, detail: '', untilWallUs, wallUs: 0, ...changes };
   const hash = lockDecisionHash(notary, lock, pod, proposedHash(notary, proposal.terms), terms);

@@ -42,6 +42,7 @@ export interface Account {
   heard: UsageRecord[] | null;
 }
 
+/** @internal */
 export function readAccount(
   { payers, treasurers }: World,
   cluster: number,

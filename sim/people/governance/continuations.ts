@@ -32,9 +32,7 @@ function listUsableNodes({ machines, scenario: { calm }, nowUs }: World, { clust
 }
 
 export function hasLostQuorum({ electorate }: Chain, reached: readonly Machine[]): boolean {
-  const running = reached.filter(({ peer }) =>
-    electorate.some(({ teller: validator }) => validator === peer),
-  );
+  const running = reached.filter(({ peer }) => electorate.some(({ validator }) => validator === peer));
   const recovering = running.filter(({ node }) => logHealthOf(node)?.isRecovering === true);
   return !canCountVotes(electorate.length, running.length, recovering.length);
 }
@@ -52,7 +50,7 @@ export function chooseContinuation(
     .map(({ entry }) => entry)
     .sort((left, right) => right.continuedWallUs! - left.continuedWallUs!)
     .at(0);
-  const canWork = waiting?.appointments.every(({ teller: validator }) =>
+  const canWork = waiting?.appointments.every(({ validator }) =>
     reached.some(({ peer }) => peer === validator),
   );
   const entry = canWork ? waiting! : makeContinuation(chain, chooseSeats(chain, reached), wallUs);
@@ -63,14 +61,14 @@ export function chooseContinuation(
 function chooseSeats(chain: Chain, reached: readonly Machine[]): NewSeat[] {
   const seats: NewSeat[] = [];
   for (const keepsNode of [true, false])
-    for (const { operator, teller: validator } of chain.electorate) {
+    for (const { operator, validator } of chain.electorate) {
       const node = reached.find(
         ({ peer }) =>
           (peer === validator) === keepsNode &&
           findOtherSeat(chain, operator, peer) === undefined &&
-          seats.every((one) => one.operator !== operator && one.teller !== peer),
+          seats.every((one) => one.operator !== operator && one.validator !== peer),
       );
-      if (node !== undefined) seats.push({ operator, teller: node.peer, boot: node.bootCount });
+      if (node !== undefined) seats.push({ operator, validator: node.peer, boot: node.bootCount });
     }
   return seats.slice(0, quorumOfChain(chain));
 }

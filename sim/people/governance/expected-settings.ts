@@ -22,7 +22,7 @@ export interface Effect {
   readonly fromWallUs: number;
   untilWallUs: number;
   /** For an admitted operator: the validator, and the end of probation. */
-  readonly teller: string;
+  readonly validator: string;
   readonly votesFromWallUs: number;
 }
 
@@ -50,7 +50,7 @@ interface LogView {
 
 export interface Voter {
   readonly whom: string;
-  readonly teller: string;
+  readonly validator: string;
   /** The council seat, e.g. `eu.2`, or '' outside a council. */
   readonly place: string;
 }
@@ -266,9 +266,9 @@ function readChain(
 ): LogView {
   const isCouncil = archive.charter.scope.startsWith('council ');
   let effects: Effect[] = [];
-  const founders = archive.charter.tellers.map(({ operator, teller: validator }, at): Seat => ({
+  const founders = archive.charter.validators.map(({ operator, validator }, at): Seat => ({
     whom: idOf(operator),
-    teller: idOf(validator),
+    validator: idOf(validator),
     votesFromWallUs: 0,
     place: archive.charter.council?.clusters[at] ?? placeAt(archive.charter.scope, at),
   }));
@@ -284,7 +284,7 @@ function readChain(
     datesUs.push(judgedUs);
     const seats = seatsAt(founders, effects, judgedUs);
     voters.push(votersAmong(seats, appointed, judgedUs));
-    for (const { operator, teller: validator } of appointments) {
+    for (const { operator, validator } of appointments) {
       appointed.delete(idOf(operator));
       appointed.set(idOf(operator), idOf(validator));
     }
@@ -295,7 +295,7 @@ function readChain(
     const timelockUs = isUnvoted ? 0 : times.timelockUs;
     const terms = {
       whom: '',
-      teller: '',
+      validator: '',
       entry: archive.chain.names[i + 1],
       height: i + 1,
       fromWallUs: wallUs + timelockUs,
@@ -303,9 +303,9 @@ function readChain(
       votesFromWallUs: wallUs + timelockUs + probationUs,
     };
     for (const change of proposal.changes) effects = endTrial(effects, change, wallUs);
-    for (const { what, name, value, subject, teller: validator } of proposal.changes) {
+    for (const { what, name, value, subject, validator } of proposal.changes) {
       const whom = subject === null ? '' : idOf(subject);
-      const isCounting = ({ whom: one, teller: own }: Seat): boolean =>
+      const isCounting = ({ whom: one, validator: own }: Seat): boolean =>
         (appointed.get(one) ?? own) === idOf(validator!);
       // Skip changes that another entry has invalidated since they were proposed.
       if (what === ADMIT && seats.some((seat) => seat.whom === whom || isCounting(seat))) continue;
@@ -323,7 +323,7 @@ function readChain(
         // An appointed council's vote on a seat has no timelock.
         const seat = { ...terms, name, value, whom, fromWallUs: wallUs, votesFromWallUs: 0 };
         effects.push(
-          value === 1 ? { ...seat, what: SEAT, teller: idOf(validator!) } : { ...seat, what: RECALL },
+          value === 1 ? { ...seat, what: SEAT, validator: idOf(validator!) } : { ...seat, what: RECALL },
         );
       } else if (what === RELEASE) {
         const [first, version] = name.split(' ');
@@ -333,7 +333,7 @@ function readChain(
         effects.push({ ...terms, what: MODEL, name: version, value });
       } else {
         const one = { ...terms, what, name, value, whom };
-        effects.push(validator === null ? one : { ...one, teller: idOf(validator) });
+        effects.push(validator === null ? one : { ...one, validator: idOf(validator) });
       }
     }
     // The sort is stable, so simultaneous effects stay in log order.
@@ -389,8 +389,7 @@ function seatsAt(founders: readonly Seat[], effects: readonly Effect[], wallUs: 
     const [place] = one.name.split('@');
     const left = (one.what === SEAT ? others : seats).filter((seat) => seat.place !== place);
     if (one.what === RECALL) seats = left.length > 0 ? left : seats;
-    else if (left.every(({ teller: validator }) => validator !== one.teller))
-      seats = [...left, { ...one, place }];
+    else if (left.every(({ validator }) => validator !== one.validator)) seats = [...left, { ...one, place }];
   }
   return seats;
 }
@@ -404,7 +403,7 @@ function votersAmong(
   appointed: ReadonlyMap<string, string>,
   wallUs: number,
 ): Voter[] {
-  const choices = new Map(seats.map(({ whom, teller: validator }) => [whom, validator]));
+  const choices = new Map(seats.map(({ whom, validator }) => [whom, validator]));
   for (const [whom, validator] of appointed) if (choices.delete(whom)) choices.set(whom, validator);
   const last = new Map([...choices].map(([whom, validator]) => [validator, whom]));
   const entitled = seats.filter(
@@ -413,7 +412,7 @@ function votersAmong(
   return (entitled.length === 0 ? seats : entitled).map(({ whom, place }) => ({
     whom,
     place,
-    teller: choices.get(whom)!,
+    validator: choices.get(whom)!,
   }));
 }
 

@@ -72,9 +72,9 @@ function scopeOfAssembly(assembly: ResolvedAssembly, identities: Identities, see
     council: assembly.council ?? null,
     // The charter's hash seeds the lottery of the first election, so its date must depend on the run's seed.
     wallUs: WALL_EPOCH_US - drawKeyed(createRoots(seed).users, keyOfName(name), CHARTER_DATE),
-    tellers: validators.map((validator, i) => ({
+    validators: validators.map((validator, i) => ({
       operator: identities.find(members[i])!,
-      teller: identities.find(validator)!,
+      validator: identities.find(validator)!,
       boot: FIRST_BOOT,
     })),
     tracks: tracks.map((track) => ({ ...track, decides: [...track.decides] })),

@@ -23,7 +23,7 @@ type Terms<T> = Omit<T, 'signature' | 'signatures'>;
 
 export function signCharter(identities: Identities, terms: Terms<Charter>): SignedDocument {
   const name = nameOf(identities, 'charter', terms);
-  const signatures = terms.tellers.map(({ operator }) => ({
+  const signatures = terms.validators.map(({ operator }) => ({
     operator,
     signature: identities.mint(operator, name),
   }));

@@ -253,8 +253,8 @@ export class Voter {
     const chain = this.read.chain!;
     const seats = chain.rules.seats;
     const own = seats.find(({ operator }) => operator === this.operator);
-    const isShared = seats.some((seat) => seat !== own && seat.teller === own?.teller);
-    if (own === undefined || (machines[own.teller].isUp && !isShared && !isMoving)) {
+    const isShared = seats.some((seat) => seat !== own && seat.validator === own?.validator);
+    if (own === undefined || (machines[own.validator].isUp && !isShared && !isMoving)) {
       this.downSinceUs = Infinity;
       return;
     }
@@ -265,7 +265,7 @@ export class Voter {
         machine.cluster === this.cluster &&
         machine.isUp &&
         world.operators.isMember(machine) &&
-        machine.peer !== own.teller &&
+        machine.peer !== own.validator &&
         findOtherSeat(chain, this.operator, machine.peer) === undefined,
     );
     if (next === undefined) return;
@@ -279,7 +279,7 @@ export class Voter {
     const chain = this.read.chain!;
     const seat = seatOf(chain, this.operator);
     if (seat === undefined) return;
-    const machine = machines[seat.teller];
+    const machine = machines[seat.validator];
     const state = machine.node.features.governance?.scopes.get(CLUSTER);
     const isWaiting =
       machine.isUp &&
@@ -323,7 +323,7 @@ export class Voter {
     const terms = {
       chain: this.read.chain!.id,
       operator: this.operator,
-      teller: validator.peer,
+      validator: validator.peer,
       boot: validator.bootCount,
       version: ++this.appointments,
     };

@@ -183,7 +183,7 @@ export class Voters implements Population {
   private nodeOf({ cluster, number, operator, read, deciding }: Voter): Machine {
     const { machines } = this.world;
     const seat = read.chain?.rules.seats.find((one) => one.operator === operator);
-    if (seat !== undefined) return machines[seat.teller];
+    if (seat !== undefined) return machines[seat.validator];
     const name = deciding.scope.governance.tellers[number - 1];
     return machines.find((one) => one.cluster === cluster && (name === undefined || one.spec.name === name))!;
   }
@@ -194,7 +194,7 @@ export class Voters implements Population {
     const { deciding } = voter;
     deciding.charter ??= this.signCharter(voter.cluster, deciding);
     const { charter } = deciding.charter.document;
-    if (charter!.tellers.some(({ operator }) => operator === voter.operator))
+    if (charter!.validators.some(({ operator }) => operator === voter.operator))
       voter.messenger.bring(deciding.charter, world.nowUs, Infinity);
     voter.plan();
   }
@@ -204,7 +204,7 @@ export class Voters implements Population {
     const { tellers: names, tracks } = deciding.scope.governance;
     const validators = names.map((name, i) => {
       const { peer, bootCount } = machines.find(({ spec }) => spec.name === name)!;
-      return { operator: this.operatorOf(deciding, i + 1), teller: peer, boot: bootCount };
+      return { operator: this.operatorOf(deciding, i + 1), validator: peer, boot: bootCount };
     });
     const genesis = operators.genesisOf(machines.find((machine) => machine.cluster === cluster)!);
     return signCharter(identities, {
@@ -212,7 +212,7 @@ export class Voters implements Population {
       council: null,
       genesis: genesisHash(identities, genesis),
       wallUs: WALL_EPOCH_US + nowUs,
-      tellers: validators,
+      validators,
       tracks: tracks.map((track) => ({ ...track, decides: [...track.decides] })),
     });
   }
@@ -274,7 +274,7 @@ export class Voters implements Population {
   private changeOf(voter: Voter, planned: ResolvedChange): Change | null {
     const { what, name, value, operator, teller: validator, node } = planned;
     const { machines, library, identities } = this.world;
-    const change = { what: numberOfChange(what), name, value, subject: null, teller: null };
+    const change = { what: numberOfChange(what), name, value, subject: null, validator: null };
     if (what === 'confirm') {
       const entry = voter.read.entries.get(name);
       return entry === undefined ? null : { ...change, name: entry };
@@ -295,16 +295,16 @@ export class Voters implements Population {
     if (what === 'cluster') {
       const isSeat = value === 1 && voter.deciding.charter!.document.charter!.council !== null;
       const subject = isSeat ? identities.find(`operator 1 of ${name}`)! : null;
-      return { ...change, subject, teller: identities.find(validator!)! };
+      return { ...change, subject, validator: identities.find(validator!)! };
     }
     if (what === 'implementation') return this.implement(voter, change);
     if (node !== undefined) return { ...change, subject: identities.find(node)! };
     if (operator === undefined) return change;
     const subject = this.operatorOf(voter.deciding, operator);
-    if (what === 'stand') return { ...change, subject, teller: this.nodeFor(voter.deciding, operator) };
+    if (what === 'stand') return { ...change, subject, validator: this.nodeFor(voter.deciding, operator) };
     if (validator === undefined) return { ...change, subject };
     const { peer, bootCount } = machines.find(({ spec }) => spec.name === validator)!;
-    return { ...change, subject, teller: peer, value: bootCount };
+    return { ...change, subject, validator: peer, value: bootCount };
   }
 
   /** Adds the author's signed claim that the program implements the protocol. */
@@ -330,7 +330,7 @@ export class Voters implements Population {
     const what = numberOfChange('parameter');
     const track = scope.governance.tracks.find(({ decides }) => decides.includes(what));
     const { retries } = world.scenario.parameters;
-    const change = { what, name: 'retries', value: retries, subject: null, teller: null };
+    const change = { what, name: 'retries', value: retries, subject: null, validator: null };
     if (track !== undefined)
       this.bringProposal(voter, { name: NOTHING_NEW, track: track.name }, [change], world.nowUs + everyUs);
     this.schedule(voter, world.nowUs + everyUs, SPAM);

@@ -101,7 +101,7 @@ const under =
   };
 
 function rejected({ notary, pod, wallUs }: Scene, permission: Permission): Permission {
-  const terms = { said: NOT_UNDERSTOOD, wallUs, version: pod.revokedTo + 1 };
+  const terms = { decision: NOT_UNDERSTOOD, wallUs, version: pod.revokedTo + 1 };
   return {
     ...permission,
     understood: signConsentReply(notary, FIRST_LOCK, pod.id, permission.proposal, pod.owner, terms),
@@ -154,7 +154,7 @@ const FORGERIES: readonly Forgery[] = [
   // Only one of the two locks is open.
   (scene) => ({ ...forOther(() => ({}))(scene)!, understood: null }),
   (scene) => ({ ...forOther(() => ({}))(scene)!, decided: null }),
-  decidedWith(() => ({ said: REJECTED })),
+  decidedWith(() => ({ decision: REJECTED })),
   under(() => ({ purpose: 'sale' })),
   under(() => ({ use: COMPUTE_USE })),
   under(({ pod }) => ({ proposer: pod.owner })),
@@ -187,12 +187,12 @@ const FORGERIES: readonly Forgery[] = [
     ({ reader }) => ({ authorisation: EMERGENCY, delegate: reader }),
     ({ reader }) => reader,
   ),
-  inEmergency(FIRST_LOCK, () => ({ said: NOT_UNDERSTOOD })),
-  inEmergency(SECOND_LOCK, () => ({ said: REJECTED })),
+  inEmergency(FIRST_LOCK, () => ({ decision: NOT_UNDERSTOOD })),
+  inEmergency(SECOND_LOCK, () => ({ decision: REJECTED })),
   inEmergency(SECOND_LOCK, () => ({ authorisation: DELEGATED })),
   inEmergency(SECOND_LOCK, ({ wallUs }) => ({ wallUs: wallUs + LONG_US })),
-  decidedWith(() => ({ said: DEFERRED })),
-  decidedWith(() => ({ said: CHANGE_REQUESTED })),
+  decidedWith(() => ({ decision: DEFERRED })),
+  decidedWith(() => ({ decision: CHANGE_REQUESTED })),
   decidedWith(({ reader }) => ({ by: reader })),
   // Consent that is as old as a message can express, and has expired.
   decidedWith(() => ({ wallUs: 0, untilWallUs: LONG_US })),
@@ -260,10 +260,10 @@ export function sendForgedChange(world: World, { pod, person, index }: PodReques
   const consentLog = { ...EMPTY_CONSENT_LOG, withdrawals };
   const changes: readonly (readonly [sender: Peer, Payload])[] = [
     [person, payloadOf(POD_WRITE, { ...write, ...time })],
-    [person, payloadOf(POD_CONSENT, { owner, number, told: EMPTY_CONSENT_LOG, taken, ...time })],
-    [owner, payloadOf(POD_CONSENT, { owner, number, told: consentLog, taken: [], ...time })],
+    [person, payloadOf(POD_CONSENT, { owner, number, submitted: EMPTY_CONSENT_LOG, taken, ...time })],
+    [owner, payloadOf(POD_CONSENT, { owner, number, submitted: consentLog, taken: [], ...time })],
     [owner, payloadOf(POD_RULE, { policy, ...time })],
-    [owner, payloadOf(POD_DELETE, { deletion, circle: [], ...time })],
+    [owner, payloadOf(POD_DELETE, { deletion, knownHosts: [], ...time })],
   ];
   const [sender, { kind, body }] = changes[index % changes.length];
   const gateway = client.gatewayOf(sender, podOwners.clusterOf(owner), 0);

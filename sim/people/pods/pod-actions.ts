@@ -166,12 +166,12 @@ export function bodyOf(
       };
     }
     case 'log':
-      return { owner, number, told: EMPTY_CONSENT_LOG, taken, ...time };
+      return { owner, number, submitted: EMPTY_CONSENT_LOG, taken, ...time };
     case 'rule':
       return { policy, ...time };
     case 'delete': {
       const signature = identities.mint(owner, deletionHash(identities, owner, number));
-      return { deletion: { owner, number, signature }, circle: [], ...time };
+      return { deletion: { owner, number, signature }, knownHosts: [], ...time };
     }
   }
 }

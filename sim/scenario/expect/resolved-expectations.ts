@@ -1,5 +1,4 @@
 import { OUTCOMES } from '../../../core/governance/documents/documents.ts';
-import type { InvariantName } from '../../invariants/all.ts';
 
 /** The expected results of a scenario, and the names that `expect` accepts. */
 
@@ -60,9 +59,9 @@ export interface ResolvedExpectations {
   /** The witnesses of `never` that are also forbidden under random faults. */
   readonly neverUnderFaults?: readonly string[];
   /** Invariants that the run must exercise. Otherwise the verdict is `vacuous`. */
-  readonly always?: readonly InvariantName[];
+  readonly always?: readonly string[];
   /** Invariants that are not checked, because the scenario breaks their assumptions. */
-  readonly suspends?: readonly InvariantName[];
+  readonly suspends?: readonly string[];
   /** Set by `--checks guarantees`, which skips the internal checks. It does not affect the simulation. */
   readonly checks?: 'guarantees';
   /** Set with `checks` by `compare` and `sweep`, which still evaluate the internal checks that `always` names. */

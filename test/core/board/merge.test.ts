@@ -76,7 +76,7 @@ function contentsOf({ subject, operator, atUs, isForged }: Act): BoardContents {
     scope: 'cluster',
     genesis,
     wallUs: atUs,
-    tellers: [],
+    validators: [],
     tracks: [],
     council: null,
     signatures: [],
@@ -160,8 +160,8 @@ describe('merging boards', () => {
   describe('with a batch that the node missed until an operator was removed', () => {
     const [subject, ofSecond, ofThird] = nodes;
     const seats = () => [
-      { operator: second, teller: ofSecond },
-      { operator: third, teller: ofThird },
+      { operator: second, validator: ofSecond },
+      { operator: third, validator: ofThird },
     ];
     function isAccepted(signers: number[], senders: number[], forged: number[] = []): boolean {
       const batches = signers.flatMap(

@@ -54,9 +54,14 @@ function decide(
 }
 
 const first = (sent: number, version = 1, by = ann) =>
-  signConsentReply(cast, FIRST_LOCK, pod, proposal, by, { said: sent, version, wallUs: NOW });
+  signConsentReply(cast, FIRST_LOCK, pod, proposal, by, { decision: sent, version, wallUs: NOW });
 const second = (sent: number, version = 1, by = ann, changes = {}) =>
-  signConsentReply(cast, SECOND_LOCK, pod, proposal, by, { said: sent, version, wallUs: NOW, ...changes });
+  signConsentReply(cast, SECOND_LOCK, pod, proposal, by, {
+    decision: sent,
+    version,
+    wallUs: NOW,
+    ...changes,
+  });
 const known = (changes: Partial<ConsentRequest>): Partial<ConsentLog> => ({
   matters: [{ proposal, understood: null, decided: null, ...changes } as ConsentLog['matters'][number]],
 });

@@ -52,15 +52,15 @@ const word = (lock: 1 | 2, of: number): fc.Arbitrary<ConsentReply | null> =>
   fc.option(
     fc
       .record({
-        said: fc.nat(lock === FIRST_LOCK ? 2 : 3),
+        decision: fc.nat(lock === FIRST_LOCK ? 2 : 3),
         version: fc.integer({ min: 1, max: 3 }),
         isOwn: fc.boolean(),
       })
-      .map(({ said: sent, version, isOwn }) => {
+      .map(({ decision: sent, version, isOwn }) => {
         const authorisation = isOwn ? 0 : DELEGATED;
         const by = isOwn ? ann : doctor;
         return signConsentReply(cast, lock, pod, PROPOSALS[of]!, by, {
-          said: sent,
+          decision: sent,
           version,
           authorisation,
           wallUs: NOW,
@@ -184,9 +184,9 @@ describe('properties of consent', () => {
     ([sent, order, i]) => {
       const shuffled = sent
         .flatMap((consentLog) => [consentLog, consentLog])
-        .map((consentLog) => ({ book: consentLog, at: order.next().value as number }))
+        .map((consentLog) => ({ consentLog, at: order.next().value as number }))
         .sort((left, right) => left.at - right.at)
-        .map(({ book: consentLog }) => consentLog);
+        .map(({ consentLog }) => consentLog);
       expect(isGranted(i, all(shuffled))).to.equal(isGranted(i, all(sent)));
       return true;
     },
@@ -200,7 +200,7 @@ describe('properties of consent', () => {
       const before = isGranted(i, all(sent));
       const after = isGranted(i, all([...sent, more]));
       const words = more.matters.flatMap(({ understood, decided }) => [understood, decided]);
-      if (!before && after) expect(words.some((word) => word?.said === 0)).to.equal(true);
+      if (!before && after) expect(words.some((word) => word?.decision === 0)).to.equal(true);
       return !before || !after;
     },
     { seed: 73, runs: 400 },
@@ -212,7 +212,7 @@ describe('properties of consent', () => {
     ([sent, version, of]) => {
       const proposal = PROPOSALS[of]!;
       const decided = signConsentReply(cast, SECOND_LOCK, pod, proposal, ann, {
-        said: 2,
+        decision: 2,
         version,
         wallUs: NOW,
       });

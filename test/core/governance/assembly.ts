@@ -70,7 +70,7 @@ export class Assembly {
     const { genesis } = rig.node('n1').given;
     const validators = this.nodes.map((name, i) => ({
       operator: this.operator(i + 1),
-      teller: rig.peer(name),
+      validator: rig.peer(name),
       boot: rig.station(name).bootCount,
     }));
     const terms = {
@@ -78,7 +78,7 @@ export class Assembly {
       council: null,
       genesis: genesisHash(rig.cast, genesis),
       wallUs: this.wallUs,
-      tellers: validators,
+      validators,
       tracks: [...this.tracks],
     };
     const name = nameOf(rig.cast, 'charter', terms);
@@ -150,7 +150,7 @@ export class Assembly {
     const terms = {
       chain: id,
       operator: this.operator(by),
-      teller: rig.peer(node),
+      validator: rig.peer(node),
       boot: rig.station(node).bootCount,
       version: ++this.versions,
     };
@@ -168,5 +168,5 @@ export class Assembly {
 }
 
 export function change(what: ChangeName, fields: Partial<Change> = {}): Change {
-  return { what: numberOfChange(what), name: '', value: null, subject: null, teller: null, ...fields };
+  return { what: numberOfChange(what), name: '', value: null, subject: null, validator: null, ...fields };
 }

@@ -97,10 +97,10 @@ export class Federation {
     const { rig, wallUs } = this;
     const validators = operators.map((name, i) => ({
       operator: this.operator(name),
-      teller: rig.peer(nodes[i]!),
+      validator: rig.peer(nodes[i]!),
       boot: rig.station(nodes[i]!).bootCount,
     }));
-    const terms = { scope, genesis, wallUs, tellers: validators, tracks: [...tracks], council };
+    const terms = { scope, genesis, wallUs, validators, tracks: [...tracks], council };
     const name = nameOf(rig.cast, 'charter', terms);
     const signatures = validators.map(({ operator }) => ({
       operator,

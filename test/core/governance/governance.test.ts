@@ -26,7 +26,7 @@ function makeRival(
   const { rig } = assembly;
   const { cast } = rig;
   const operator = assembly.operator(count);
-  const appointment = { chain: first.id, operator, teller: rig.peer(`n${count}`), boot: 1, version: 1 };
+  const appointment = { chain: first.id, operator, validator: rig.peer(`n${count}`), boot: 1, version: 1 };
   const signature = assembly.sign(operator, nameOf(cast, 'appointment', appointment));
   const entry = makeRoster(first, [{ ...appointment, signature }])!;
   const votes = Array.from({ length: count }, (_, i) => {
@@ -101,7 +101,7 @@ describe('governance of a cluster', () => {
     ]).found();
     const { rig } = assembly;
     const fourth = rig.peer('operator 4 of home');
-    const validator = { teller: rig.peer('n4'), value: rig.station('n4').bootCount };
+    const validator = { validator: rig.peer('n4'), value: rig.station('n4').bootCount };
     const admission = assembly.propose(1, 'membership', [
       change('admit-operator', { subject: fourth, ...validator }),
     ]);
@@ -213,7 +213,7 @@ describe('governance of a cluster', () => {
     for (let start = 1; start <= 3; start++) {
       rig.boot('n1');
       rig.pump();
-      expect(assembly.stateOf('n1').closing!.isWhole, `start ${start}`).to.equal(false);
+      expect(assembly.stateOf('n1').consensus!.isWhole, `start ${start}`).to.equal(false);
       rig.crash('n1');
       // Simulate a crash before the recovery state was written.
       if (start === 2) for (const [key, record] of backup) disk.set(key, record);
@@ -237,7 +237,7 @@ describe('governance of a cluster', () => {
     expect(disk.delete('governance/cluster/decision/000001')).to.equal(true);
     assembly.rig.boot('n1');
     assembly.rig.pump();
-    expect(assembly.stateOf('n1').closing!.isWhole).to.equal(false);
+    expect(assembly.stateOf('n1').consensus!.isWhole).to.equal(false);
     for (const name of ['n2', 'n3']) assembly.rig.boot(name);
     assembly.advance(80);
     expect(assembly.heights()).to.deep.equal([2, 2, 2]);

@@ -55,7 +55,7 @@ describe('a sole validator that a vote has removed', () => {
     admitUntil(assembly, 2 ** 52);
     assembly.appoint(1, 'n1');
     assembly.advance(30);
-    expect(assembly.chainOf('s1').electorate[0]!.teller).to.equal(assembly.rig.peer('n1'));
+    expect(assembly.chainOf('s1').electorate[0]!.validator).to.equal(assembly.rig.peer('n1'));
     assembly.setRetries('s1', 1);
     expect(assembly.rig.node('s1').config.parameters.retries).to.equal(1);
   });

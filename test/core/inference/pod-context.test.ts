@@ -165,7 +165,7 @@ describe('pod data as model context', () => {
       ],
       [NO_ELIGIBLE_NODE, refusals[2]!.detail],
     ]);
-    expect(refusals[2]!.struck.map(({ peer }) => peer)).to.deep.equal([rig.peer('worker')]);
+    expect(refusals[2]!.rejected.map(({ peer }) => peer)).to.deep.equal([rig.peer('worker')]);
     expect(play.inferred()).to.deep.equal([]);
     expect(stateOf(play, 1) ?? stateOf(play, 2) ?? stateOf(play, 3)).to.equal(undefined);
     const asked = rig.sent.filter(({ kind }) => kind === kinds.POD_READ);
@@ -231,7 +231,7 @@ describe('pod data as model context', () => {
   it('R5.3-5, R6.2-2: deleting a pod stops a stream that was given it', () => {
     const play = stage();
     const call = streamPod(play);
-    play.ann.say(kinds.POD_DELETE, { deletion: play.ann.deletion(), circle: [] });
+    play.ann.say(kinds.POD_DELETE, { deletion: play.ann.deletion(), knownHosts: [] });
     expect([call.detail, jobCancelsOf(play.rig).length]).to.deep.equal([
       'the stream broke: the pod has been deleted',
       1,
@@ -279,7 +279,7 @@ describe('pod data as model context', () => {
       ...EMPTY_CONSENT_LOG,
       all: signWithdrawal(rig.cast, ann.peer, ann.podId(), '', wallUs()),
     };
-    const n = ann.send(kinds.POD_CONSENT, { owner: ann.peer, number: 1, told: reported, taken: [] });
+    const n = ann.send(kinds.POD_CONSENT, { owner: ann.peer, number: 1, submitted: reported, taken: [] });
     rig.pump();
     rig.advance(SECOND_US);
     expect(ann.answerTo(n), 'the second job could still start').to.equal(null);

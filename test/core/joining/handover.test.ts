@@ -150,7 +150,7 @@ describe('the handover of a leaving node', function () {
     const rights = (): [boolean, number] => {
       const node = rig.node('host-3');
       const now = rig.nowOf(rig.station('host-3'));
-      const rule = placementRuleOf(node.pods!.entries.get(ann.podId())!.law)!;
+      const rule = placementRuleOf(node.pods!.entries.get(ann.podId())!.metadata)!;
       return [
         hasLease(node, node.pods!, now),
         hostsSharingLimits(node, node.pods!, now, ann.podId(), rule).length,

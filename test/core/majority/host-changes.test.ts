@@ -197,9 +197,9 @@ describe('the order to reset a majority', () => {
     cluster.stop(first);
     cluster.wait(15);
     expect(cluster.isLeased(second)).to.equal(true);
-    expect(cluster.node(second).pods!.entries.get(cluster.ann.podId())!.law.policy!.terms.version).to.equal(
-      2,
-    );
+    expect(
+      cluster.node(second).pods!.entries.get(cluster.ann.podId())!.metadata.policy!.terms.version,
+    ).to.equal(2);
   });
 
   it('lets the survivor of two hosts confirm its first API key', () => {

@@ -92,11 +92,12 @@ class History {
       if (cluster.nowUs > this.revokedUs + 30 * SECOND_US)
         expect(cluster.acceptsKey(name), `${name} accepts the key`).to.equal(false);
       if (!cluster.isLeased(name)) continue;
-      const metadata = cluster.node(name).pods!.entries.get(cluster.ann.podId())?.law;
+      const metadata = cluster.node(name).pods!.entries.get(cluster.ann.podId())?.metadata;
       expect(metadata?.policy?.terms.version ?? 0, `the policy at ${name}`).to.be.at.least(
         this.confirmedVersion,
       );
-      if (this.isUnshared) expect(metadata?.book.all ?? null, `the withdrawal at ${name}`).not.to.equal(null);
+      if (this.isUnshared)
+        expect(metadata?.consentLog.all ?? null, `the withdrawal at ${name}`).not.to.equal(null);
     }
   }
 

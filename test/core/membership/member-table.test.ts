@@ -71,7 +71,7 @@ describe('a table of members', () => {
       [2, 600],
     ]) {
       const certificate = { ...ADMISSION, untilWallUs };
-      table.renew(row, rankOf(row + 1), { ...table.saidAt(row), certificate });
+      table.renew(row, rankOf(row + 1), { ...table.memberAt(row), certificate });
       sums.push([table.liveHigh, table.liveLow].join());
     }
     expect(new Set(sums).size).to.equal(4);
@@ -88,7 +88,7 @@ describe('a table of members', () => {
     expect([table.findHeard(sent), table.add(rankOf(2), sent), table.findHeard(sent)]).to.deep.equal([
       -1, 2, 2,
     ]);
-    const others = [0, 1].map((row) => table.saidAt(row));
+    const others = [0, 1].map((row) => table.memberAt(row));
     expect([table.skipHeard([...others, sent], 0), table.skipHeard([sent, { ...sent }], 0)]).to.deep.equal([
       3, 1,
     ]);
@@ -100,7 +100,7 @@ describe('a table of members', () => {
     expect([table.findHeard(sent), table.findHeard(denial)]).to.deep.equal([-1, 2]);
     const now = [table.incarnationAt(2), table.stateAt(2), table.typesAt(2), table.addressAt(2)];
     expect(now).to.deep.equal([26, ALIVE, 3, 'elsewhere']);
-    expect(table.saidAt(2)).to.equal(denial);
+    expect(table.memberAt(2)).to.equal(denial);
   });
 
   it('leaves no trace of a removed member in lookups or its digest', () => {

@@ -79,7 +79,7 @@ describe('a booted node', () => {
           kinds.REFUSED,
           ann,
           step,
-          { code: NOT_READY, retryAfterUs: 1_000_000, detail: because('starting'), struck: [] },
+          { code: NOT_READY, retryAfterUs: 1_000_000, detail: because('starting'), rejected: [] },
         ],
       ]);
       const wanted = { model: 'a', withBridges: false, minTrust: 1, allowedRegions: [] };
@@ -223,7 +223,7 @@ describe('a booted node', () => {
   it('ignores and counts unsolicited replies', () => {
     const rig = new Rig().start();
     const front = rig.node('front');
-    const body: kinds.Refused = { code: 3, retryAfterUs: 0, detail: '', struck: [] };
+    const body: kinds.Refused = { code: 3, retryAfterUs: 0, detail: '', rejected: [] };
     const sent = rig.deliver(envelopeOf(kinds.REFUSED, rig.peer('compute-1'), front.self, body));
     expect([sent, countRefusals(front, 'too late')]).to.deep.equal([[], 1]);
   });

@@ -176,7 +176,7 @@ describe('a bridge', () => {
     rig.crash('brazil-front');
     rig.advance(4 * SECOND_US);
     const refused = cross(rig, 'compute-1', 'front', []).at(-1)!;
-    expect([codeOf(refused), (refused.body as kinds.Refused).struck]).to.deep.equal([
+    expect([codeOf(refused), (refused.body as kinds.Refused).rejected]).to.deep.equal([
       'CLUSTER_UNREACHABLE',
       [{ peer: rig.peer('brazil-front'), cluster: 'brazil', reason: 9 }],
     ]);

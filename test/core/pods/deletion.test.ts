@@ -13,7 +13,7 @@ describe('a deletion certificate', () => {
       const { node, bootedAtUs } = rig.station(host);
       node.pods!.entries.get(ann.podId())!.inUseUntilUs = rig.nowUs - bootedAtUs + 5 * SECOND_US;
       const isCertified = (): boolean => {
-        const n = ann.send(POD_DELETE, { deletion: ann.deletion(), circle: [] }, SECOND_US);
+        const n = ann.send(POD_DELETE, { deletion: ann.deletion(), knownHosts: [] }, SECOND_US);
         rig.pump();
         rig.advance(2 * SECOND_US);
         return (ann.answerTo(n)!.body as PodDeleted).isCertified;

@@ -71,7 +71,7 @@ describe('an owner’s share of a pod host', () => {
       'written',
       'written',
     ]);
-    ann.say(POD_DELETE, { deletion: ann.deletion(), circle: [] });
+    ann.say(POD_DELETE, { deletion: ann.deletion(), knownHosts: [] });
     expect(write(ann, 2, 200)).to.equal('written');
   });
 

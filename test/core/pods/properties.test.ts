@@ -163,7 +163,7 @@ describe('properties of pods', () => {
       pod: 'p',
       policy: isDeletion ? null : signPolicy(rig.cast, owner, 1, version, {}, home),
       deletion: isDeletion ? signDeletion(rig.cast, owner, 1) : null,
-      book: EMPTY_CONSENT_LOG as PodMetadata['book'],
+      consentLog: EMPTY_CONSENT_LOG as PodMetadata['consentLog'],
     }));
 
   itProperty(
@@ -207,7 +207,7 @@ describe('properties of pods', () => {
         boot: 1,
         seen: 0,
         grantedUs: 0,
-        hasTold: true,
+        hasReported: true,
         isQuarantined: null,
         inventorySeq: 0,
         inventorySeen: 0,
@@ -274,7 +274,7 @@ describe('properties of pods', () => {
         else if (what === 'cut') cut.add(stage.peer(name));
         else if (what === 'heal') cut.clear();
         else if (what === 'delete')
-          ann.send(kinds.POD_DELETE, { deletion: signDeletion(stage.cast, ann.peer, 1), circle: [] });
+          ann.send(kinds.POD_DELETE, { deletion: signDeletion(stage.cast, ann.peer, 1), knownHosts: [] });
         stage.pump();
         stage.advance((what === 'wait' ? 12 : 2) * SECOND_US);
         look();

@@ -5,7 +5,7 @@ import { simulate } from '../../../sim/run/simulate.ts';
 import { loadScenario } from '../../../sim/run/load.ts';
 import { envelopeOf, Rig } from '../../support/rig.ts';
 
-const describeRefusal = ({ code, struck: rejected }: Refused): string =>
+const describeRefusal = ({ code, rejected }: Refused): string =>
   `${ERROR_CODES[code]}: ${rejected.map(({ reason }) => REJECTION_REASONS[reason]).join(', ')}`;
 
 describe('a bridge that refuses a request', () => {

@@ -66,7 +66,7 @@ function decide(candidates: readonly Candidate[], caller: CallerState, random: R
   return {
     chosen: eligible.length === 0 ? null : chooseNode(eligible, [], random).candidate,
     eligible,
-    struck: rejected,
+    rejected,
   };
 }
 
@@ -109,7 +109,7 @@ describe('compute node selection', () => {
     expect(none).to.deep.equal({
       chosen: null,
       eligible: [],
-      struck: [
+      rejected: [
         { peer: 1, cluster: 'france', reason: outcomes.REJECTED_TRUST },
         { peer: 3, cluster: 'france', reason: outcomes.REJECTED_BUSY },
       ],
@@ -174,17 +174,17 @@ describe('compute node selection', () => {
     const targets = new Map([[1, { ...target, ejectedUntilUs: 11 }]]);
     const random = createRandom([1, 2, 3, 4]);
     for (let i = 0; i < 20; i++) {
-      const { chosen, struck: rejected } = decide(candidates, asker({ targets }), random);
+      const { chosen, rejected } = decide(candidates, asker({ targets }), random);
       expect(chosen).to.equal(candidates[1]);
       expect(rejected).to.deep.equal([{ peer: 1, cluster: 'france', reason: outcomes.REJECTED_EJECTED }]);
     }
-    const { struck: rejected } = decide(candidates, asker({ targets, monoUs: 11 }), random);
+    const { rejected } = decide(candidates, asker({ targets, monoUs: 11 }), random);
     expect(rejected, 'the ejection has ended').to.deep.equal([]);
   });
 
   it('reports at most MAX_REJECTED rejections', () => {
     const many = Array.from({ length: 200 }, (_, peer) => candidate({ peer, trust: 1 }));
-    const { struck: rejected } = decide(many, asker(), createRandom([1, 2, 3, 4]));
+    const { rejected } = decide(many, asker(), createRandom([1, 2, 3, 4]));
     expect(rejected).to.have.length(MAX_REJECTED);
   });
 

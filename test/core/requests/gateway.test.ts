@@ -75,7 +75,7 @@ describe('a gateway', () => {
     rig.pump();
     const run = rig.sent.find(({ kind }) => kind === kinds.RUN)!;
     const other = run.to === rig.peer('compute-1') ? 'compute-2' : 'compute-1';
-    const refused = { code: outcomes.OVERLOADED, retryAfterUs: 0, detail: '', struck: [] };
+    const refused = { code: outcomes.OVERLOADED, retryAfterUs: 0, detail: '', rejected: [] };
     const id = { origin: run.origin, n: run.n, originBoot: run.originBoot };
     const { node } = rig.station('front');
     const late = countRefusals(node, 'too late');

@@ -19,17 +19,17 @@ function start(): Rig {
 }
 
 /** Sends a request without advancing time. Returns the error, the rejected nodes and the contacted nodes. */
-function askAtOnce(rig: Rig, model: string): { code: string; struck: string[]; asked: string[] } {
+function askAtOnce(rig: Rig, model: string): { code: string; rejected: string[]; asked: string[] } {
   rig.sent.length = 0;
   rig.ask('ann', 'front', 1, { model });
   rig.pump();
   const [reported] = rig.outcomes('ann', 1);
   expect(reported, 'the outcome is immediate').not.to.equal(undefined);
-  const { code, struck: rejected } = reported.body as kinds.Refused;
+  const { code, rejected } = reported.body as kinds.Refused;
   const isAsked = ({ kind }: { kind: number }): boolean => kind === kinds.CROSS || kind === kinds.RUN;
   return {
     code: ERROR_CODES[code],
-    struck: rejected.map(({ peer }) => rig.cast.nameOf(peer)),
+    rejected: rejected.map(({ peer }) => rig.cast.nameOf(peer)),
     asked: rig.sent.filter(isAsked).map(({ to }) => rig.cast.nameOf(to)),
   };
 }
@@ -39,7 +39,7 @@ describe('routing around dead nodes', () => {
     const rig = start();
     rig.crash('door');
     rig.advance(30 * SECOND_US);
-    const unreachable = { code: 'CLUSTER_UNREACHABLE', struck: ['door'], asked: [] };
+    const unreachable = { code: 'CLUSTER_UNREACHABLE', rejected: ['door'], asked: [] };
     expect(askAtOnce(rig, 'b')).to.deep.equal(unreachable);
   });
 
@@ -49,7 +49,7 @@ describe('routing around dead nodes', () => {
     rig.pump();
     for (const name of ['index', 'door']) rig.crash(name);
     rig.advance(30 * SECOND_US);
-    const unreachable = { code: 'CLUSTER_UNREACHABLE', struck: ['door'], asked: [] };
+    const unreachable = { code: 'CLUSTER_UNREACHABLE', rejected: ['door'], asked: [] };
     expect(askAtOnce(rig, 'b')).to.deep.equal(unreachable);
   });
 

@@ -101,7 +101,7 @@ describe('a salvaged node', function () {
       disk.delete(metadataKey(pod));
       salvage(rig, 'host-1');
       rig.advance(8 * SECOND_US);
-      return disk.get(metadataKey(pod))?.podLaw?.policy;
+      return disk.get(metadataKey(pod))?.podMetadata?.policy;
     };
     ann.write(home, 'photo');
     disk.set(podKey(pod), recordOf({ pod: { ...disk.get(podKey(pod))!.pod!, policy: null } }));
@@ -130,7 +130,7 @@ describe('a salvaged node', function () {
   it('neither lists void standing consents nor counts them against the limit', () => {
     const { rig, ann, home } = startHosts(['eu/fr']);
     const tell = (patterns: Pattern[]): Pattern[] =>
-      (ann.consent({ patterns }, ann.peer, {}, 10 * SECOND_US)!.body as PodConsented).book.patterns;
+      (ann.consent({ patterns }, ann.peer, {}, 10 * SECOND_US)!.body as PodConsented).consentLog.patterns;
     ann.write(home, 'photo');
     const old = Array.from({ length: MAX_OPEN_PATTERNS }, (_, i) => standingConsent(ann, i));
     expect(tell(old)).to.deep.equal(old);

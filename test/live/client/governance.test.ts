@@ -267,16 +267,14 @@ describe('governance in a live cluster', function () {
         const terms = {
           chain: chain.id,
           operator: ids.peerOf(first.id),
-          teller: ids.peerOf(keys[0]!.id),
+          validator: ids.peerOf(keys[0]!.id),
           boot: version,
           version,
         };
         const signature = signHash(first, nameOf(ids, 'appointment', terms));
         const entry = makeRoster(chain, [{ ...terms, signature }])!;
         const votes = signers.map((i): Vote => {
-          const { operator } = chain.electorate.find(
-            ({ teller: validator }) => ids.idOf(validator) === keys[i]!.id,
-          )!;
+          const { operator } = chain.electorate.find(({ validator }) => ids.idOf(validator) === keys[i]!.id)!;
           const vote = {
             chain: chain.id,
             height: entry.height,

@@ -180,7 +180,7 @@ describe('pods on live hosts', function () {
       [ben.id, 'care'],
     ]);
     const target = patternHash(ann.ids, consent.terms);
-    const { book: consentLog } = await ann.withdraw(3, target);
+    const { consentLog } = await ann.withdraw(3, target);
     expect(consentLog.withdrawals.map((one) => one.target)).to.deep.equal([target]);
     const withdrawn = await refusalOf(ben.read(3, ann.id, permission));
     expect(withdrawn).to.include({ code: 'CONSENT_REQUIRED', definite: true, retryable: false });

@@ -178,8 +178,8 @@ describe("pods on a live node's disk", () => {
       number: 1,
       signature: '',
     };
-    const podMetadata = { pod: POD, policy: null, deletion, book: EMPTY_CONSENT_LOG };
-    await disk.store([], { key: metadataKey(POD), record: recordOf({ podLaw: podMetadata }) });
+    const podMetadata = { pod: POD, policy: null, deletion, consentLog: EMPTY_CONSENT_LOG };
+    await disk.store([], { key: metadataKey(POD), record: recordOf({ podMetadata }) });
     expect([POD, OTHER].map((pod) => existsSync(pathOf(pod, diary)))).to.deep.equal([false, true]);
   });
 });

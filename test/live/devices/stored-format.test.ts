@@ -198,8 +198,8 @@ describe('the stored format of a live node', () => {
         log.append(write('b'));
         writeFileSync(path, garble(2)(garble(1)(read())), 'latin1');
         const deletion = { owner, number: 1, signature: '' };
-        const podMetadata = { pod: deleted, policy: null, deletion, book: EMPTY_CONSENT_LOG };
-        const writes = [{ key: metadataKey(deleted), record: recordOf({ podLaw: podMetadata }) }];
+        const podMetadata = { pod: deleted, policy: null, deletion, consentLog: EMPTY_CONSENT_LOG };
+        const writes = [{ key: metadataKey(deleted), record: recordOf({ podMetadata }) }];
         if (when === 'while it runs') await openDisk(STORE, { writes });
         else {
           new RecordLog(path, ids).append(writes);

@@ -33,7 +33,7 @@ describe("a node's key file", function () {
   const store = (key: string, record: Partial<DiskRecord> | null) =>
     logOf('node').append([{ key, record: record && recordOf(record) }]);
   const knowHosts = (...hosts: number[]) =>
-    store(KNOWN_HOSTS_KEY, { circle: { hosts, seenWallUs: 1, removals: null, majority: null } });
+    store(KNOWN_HOSTS_KEY, { knownHosts: { hosts, seenWallUs: 1, removals: null, majority: null } });
   const podsWithKeys = (node: string) => readKeys(at(node)).map(({ pod }) => pod);
   const savedPods = async () =>
     [...(await readKeyFile(at('node.keys'), PASSPHRASE)).keys.values()].map(({ pod }) => pod);
@@ -57,7 +57,9 @@ describe("a node's key file", function () {
 
   function deletePod(pod: string): void {
     const deletion = { owner: self, number: 1, signature: 'signed' };
-    store(metadataKey(pod), { podLaw: { pod, policy: null, deletion, book: EMPTY_CONSENT_LOG as never } });
+    store(metadataKey(pod), {
+      podMetadata: { pod, policy: null, deletion, consentLog: EMPTY_CONSENT_LOG as never },
+    });
     new KeyFiles(at('node', 'keys')).destroy(pod);
     store(podKey(pod), null);
   }
@@ -88,7 +90,7 @@ describe("a node's key file", function () {
     expect(readKeys(at('restored'))).to.deep.equal(readKeys(at('node')));
     const log = logOf('restored');
     expect([log.isPutBack, log.loss]).to.deep.equal([true, null]);
-    expect(log.records.get(metadataKey(DIARY))?.record.podLaw?.deletion).to.include({
+    expect(log.records.get(metadataKey(DIARY))?.record.podMetadata?.deletion).to.include({
       owner: self,
       number: 1,
     });

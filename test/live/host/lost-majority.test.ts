@@ -18,7 +18,7 @@ describeLong('a pilot that has lost two of three hosts', function () {
     const copy = mkdtempSync(join(hosts.root, 'log-'));
     cpSync(join(folder, 'records.log'), join(copy, 'records.log'));
     const stored = readLog(copy, new LiveIds([]))?.records.get('pods')?.record;
-    return stored?.circle?.majority?.set?.disks.filter(isCounted).length ?? 0;
+    return stored?.knownHosts?.majority?.set?.disks.filter(isCounted).length ?? 0;
   }
 
   it('serves owners, and confirms changes again after the order that status names', async () => {

@@ -240,9 +240,7 @@ describe('node status in a council whose seats peer with one hub', function () {
     );
     await isHealthy(hub.hosts[1]);
     await eventually('the new host counts', async () => {
-      const { circle: knownHosts } = readLog(hub.hosts[1].folder, new LiveIds([]))!.records.get(
-        'pods',
-      )!.record;
+      const { knownHosts } = readLog(hub.hosts[1].folder, new LiveIds([]))!.records.get('pods')!.record;
       expect(knownHosts!.majority!.set!.disks.filter(isCounted)).to.have.length(3);
     });
     for (const i of [0, 2]) await hub.hosts[i].stop('SIGKILL');

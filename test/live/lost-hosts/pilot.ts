@@ -136,7 +136,7 @@ export class Pilot {
         const { problems, pods } = await statusOf(folder);
         expect(problems, JSON.stringify(problems)).to.have.length(0);
         expect(pods?.held).to.equal(2);
-        const { circle: knownHosts } = readLog(folder, new LiveIds([]))!.records.get('pods')!.record;
+        const { knownHosts } = readLog(folder, new LiveIds([]))!.records.get('pods')!.record;
         expect(knownHosts!.majority!.set!.disks.filter(isCounted)).to.have.length(this.founders.length);
       });
   }

@@ -36,7 +36,7 @@ import { Transport } from '../../../live/net/transport.ts';
 import { testEnvelope } from '../../support/test-envelope.ts';
 import { until } from '../support/pilot.ts';
 
-const refusal = (detail: string) => ({ code: 1, retryAfterUs: 0, detail, struck: [] });
+const refusal = (detail: string) => ({ code: 1, retryAfterUs: 0, detail, rejected: [] });
 const credentialsOf = (identity: Identity) => ({
   key: identity.privateKey.export({ type: 'pkcs8', format: 'pem' }),
   cert: certificateOf(identity),

@@ -15,23 +15,28 @@ describe('the indexes of a pod host', () => {
         const pods = createPodHost({ self: 9 });
         for (const [changes, from] of rounds) {
           for (const { owner, number, isKnown } of changes) {
-            const empty = { pod: `${number}/${owner}`, policy: null, deletion: null, book: NO_CONSENT_LOG };
+            const empty = {
+              pod: `${number}/${owner}`,
+              policy: null,
+              deletion: null,
+              consentLog: NO_CONSENT_LOG,
+            };
             const entry = pods.entries.get(empty.pod) ?? createEntry(pods, empty);
             if (!isKnown) continue;
-            entry.law = { ...empty, deletion: { owner, number, signature: '' } };
-            noteChange(pods, entry, 'lawSeq');
+            entry.metadata = { ...empty, deletion: { owner, number, signature: '' } };
+            noteChange(pods, entry, 'metadataSeq');
           }
-          const known = [...pods.entries.values()].filter(({ law: metadata }) => metadata.deletion !== null);
+          const known = [...pods.entries.values()].filter(({ metadata }) => metadata.deletion !== null);
           const owned = known.filter(
-            ({ law: metadata }) => metadata.deletion!.owner === 1 && metadata.deletion!.number >= from,
+            ({ metadata }) => metadata.deletion!.owner === 1 && metadata.deletion!.number >= from,
           );
-          owned.sort((left, right) => left.law.deletion!.number - right.law.deletion!.number);
+          owned.sort((left, right) => left.metadata.deletion!.number - right.metadata.deletion!.number);
           expect(listOwnedPods(pods, 1, from, 50)).to.have.ordered.members(owned.slice(0, 50));
-          const changed = known.filter(({ lawSeq: metadataSeq }) => metadataSeq > from);
-          changed.sort((left, right) => left.lawSeq - right.lawSeq);
+          const changed = known.filter(({ metadataSeq }) => metadataSeq > from);
+          changed.sort((left, right) => left.metadataSeq - right.metadataSeq);
           expect(metadataAfter(pods, from, 50)).to.have.ordered.members(changed.slice(0, 50));
           expect(entriesInOrder(pods).map(({ pod }) => pod)).to.deep.equal([...pods.entries.keys()].sort());
-          expect(pods.index.lawSeq.size).to.be.at.most(2 * pods.entries.size);
+          expect(pods.index.metadataSeq.size).to.be.at.most(2 * pods.entries.size);
         }
       }),
       { seed: testSeed(1), numRuns: 30 },

@@ -8,7 +8,7 @@ const MINUTE_MS = 60_000;
 const ANSWERED = { answer: { computedUs: 2e6 } as Answer, refused: null };
 const refusedFor = (reason: 'queue-full' | 'guest-quota') => ({
   answer: null,
-  refused: { code: OVERLOADED, retryAfterUs: 1, detail: because(reason), struck: [] },
+  refused: { code: OVERLOADED, retryAfterUs: 1, detail: because(reason), rejected: [] },
 });
 
 describe('the capacity log', () => {

@@ -53,7 +53,7 @@ export async function seedPods(
     lines += log.lineOf([
       {
         key: metadataKey(pod),
-        record: recordOf({ podLaw: { pod, policy, deletion: null, book: NO_CONSENT_LOG } }),
+        record: recordOf({ podMetadata: { pod, policy, deletion: null, consentLog: NO_CONSENT_LOG } }),
       },
       { key: podKey(pod), record: recordOf({ pod: { pod, copy } }) },
     ]);

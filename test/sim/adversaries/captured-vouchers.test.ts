@@ -17,7 +17,7 @@ function earnedIn(changes: Partial<ResolvedScenario>, minutes: number): Map<stri
   const byName = new Map<string, number>();
   for (const { spec, peer } of world.machines) {
     const own = node.pure.peerOf(world.identities.idOf(peer));
-    const earned = node.index!.book!.earned.get(own);
+    const earned = node.index!.trustLog!.earned.get(own);
     if (earned !== undefined) byName.set(spec.name, earned.level);
   }
   return byName;

@@ -73,7 +73,7 @@ describe('checking only guarantees', () => {
         sinceWallUs: WALL_EPOCH_US + world.nowUs - DAY_US - 2 * SECOND_US,
         version: isExtended ? terms.version - 1 : terms.version,
       };
-      Object.assign(host.disk.records.get(`pod-law/${pod.id}`)!.podLaw!, { policy: { terms: expired } });
+      Object.assign(host.disk.records.get(`pod-law/${pod.id}`)!.podMetadata!, { policy: { terms: expired } });
       const body = { writes: [{ key: `pod/${pod.id}`, record: null }] };
       const invariant = checker.invariants.find(({ name }) => name === 'writes-survive')!;
       invariant.onSent!(world, testEnvelope({ kind: STORE, from: host.peer, to: DISK, body }));

@@ -19,7 +19,7 @@ function summaryOf(...faults: ResolvedFault[]) {
 
 /** Declares the compute node dead and returns how that is classified. */
 function giveUp(world: World, accuracy: DetectorAccuracy) {
-  const body = { note: NOTE_DEAD, model: '', chosen: COMPUTE, stage: 0, code: 0, struck: [] };
+  const body = { note: NOTE_DEAD, model: '', chosen: COMPUTE, stage: 0, code: 0, rejected: [] };
   const sent = { kind: NOTED, from: FRONT, to: OBSERVER, body };
   accuracy.onNoted(world, testEnvelope(sent));
   return Object.entries(accuracy.dead).flatMap(([truth, count]) => (count > 0 ? [truth] : []));

@@ -75,7 +75,7 @@ describe('the recording of decisions', () => {
       const { archive } = decisionsOf(world.machines[0]!)!;
       const { id, head, electorate } = archive.chain;
       // Two validators sign both entries. The other two sign one each.
-      const votes = electorate.flatMap(({ operator, teller: validator }, place) => {
+      const votes = electorate.flatMap(({ operator, validator }, place) => {
         const terms = { chain: id, height: 1, round: 0, operator, isPrecommit: true, entry: head };
         const name = nameOf(world.identities, 'vote', terms);
         return place === i ? [] : [{ ...terms, signature: world.identities.mint(validator, name) }];

@@ -37,7 +37,7 @@ describe('the simulated world', () => {
       if (want.model === 'a') expect([code, answer?.stage]).to.deep.equal([OK, 1]);
       else if (want.allowedRegions.length === 1) {
         expect(ERROR_CODES[code]).to.equal('NO_ELIGIBLE_NODE');
-        expect(refused?.struck).to.deep.equal([{ peer: 2, cluster: 'us-east', reason: 4 }]);
+        expect(refused?.rejected).to.deep.equal([{ peer: 2, cluster: 'us-east', reason: 4 }]);
       } else expect(ERROR_CODES[code]).to.be.oneOf(['OK', 'CLUSTER_UNREACHABLE']);
     }
     const unreachable = requests.filter(({ code }) => ERROR_CODES[code] === 'CLUSTER_UNREACHABLE');

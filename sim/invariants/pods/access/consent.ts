@@ -58,7 +58,7 @@ export class PodConsentRequiredCheck extends Guarantee {
         (machine) => machine.cluster === cluster && machine.spec.types.includes('pod-host'),
       );
       const knowing = hosts.filter(({ disk }) => {
-        const log = disk.records.get(`pod-law/${pod.id}`)?.podLaw?.book;
+        const log = disk.records.get(`pod-law/${pod.id}`)?.podMetadata?.consentLog;
         return log !== undefined && (log.withdrawals.length > 0 || log.all !== null);
       });
       const isFirst = !world.consentFlows.all.some(
@@ -205,7 +205,7 @@ function overSince({ rounds, withdrawnUs }: ConsentFlow, signature: string): num
 
 /** Returns true if the host's disk has the owner's withdrawal or veto of the proposal with this signature. */
 export function storesWithdrawal(host: Machine, flow: ConsentFlow, signature: string): boolean {
-  const log = policiesOn(host, flow.pod.id)?.book;
+  const log = policiesOn(host, flow.pod.id)?.consentLog;
   return log !== undefined && !host.disk.hasRotten && hasWithdrawal(log, flow, signature);
 }
 

@@ -40,7 +40,7 @@ export class ReadResultsCheck extends InternalCheck {
     if (pod === undefined || machine.node.pods?.entries.get(pod.id)?.storing !== 0) return;
     // A deletion applies on receipt, even if the disk is full, and leaves no consent records to report.
     const isDeleted =
-      pod.deletedUs < Infinity && machine.node.pods.entries.get(pod.id)!.law.deletion !== null;
+      pod.deletedUs < Infinity && machine.node.pods.entries.get(pod.id)!.metadata.deletion !== null;
     if (kind === POD_CONSENTED && isDeleted) return;
     if (kind === POD_FOUND) this.checkFound(world, machine, pod, envelope);
     else if (envelope.origin === pod.owner) this.checkConsented(world, machine, pod, body);
@@ -64,16 +64,16 @@ export class ReadResultsCheck extends InternalCheck {
     machine: Machine,
     pod: OwnedPod,
     asker: number,
-    { book: consentLog }: PodConsented,
+    { consentLog }: PodConsented,
   ): void {
     const known = policiesOn(machine, pod.id);
     if (known === null || known.deletion !== null) return;
     this.checked++;
-    const patterns = known.book.patterns.filter(
+    const patterns = known.consentLog.patterns.filter(
       ({ terms }) => terms.delegate === asker || terms.proposer === asker,
     );
     const { wallUs } = world.stepper.clockOf(machine);
-    const matters = known.book.matters.filter(
+    const matters = known.consentLog.matters.filter(
       ({ proposal: { terms } }) =>
         terms.proposer === asker ||
         patterns.some(
@@ -85,8 +85,8 @@ export class ReadResultsCheck extends InternalCheck {
             of.purpose === terms.purpose,
         ),
     );
-    const own = { ...known, book: { ...known.book, patterns, matters, withdrawals: [] } };
-    const lost = findLostFromPolicies(world, own, { ...known, book: consentLog } as PodMetadata, wallUs);
+    const own = { ...known, consentLog: { ...known.consentLog, patterns, matters, withdrawals: [] } };
+    const lost = findLostFromPolicies(world, own, { ...known, consentLog } as PodMetadata, wallUs);
     if (lost !== null)
       this.violate(world, `${nameOf(pod)}: ${machine.spec.name} does not tell a participant about ${lost}`);
   }
@@ -131,7 +131,7 @@ export class ReadResultsCheck extends InternalCheck {
     world: World,
     machine: Machine,
     pod: OwnedPod,
-    { receipts, taken, book: consentLog }: PodConsented,
+    { receipts, taken, consentLog }: PodConsented,
   ): void {
     const known = policiesOn(machine, pod.id);
     if (known === null || known.deletion !== null) return;
@@ -143,7 +143,7 @@ export class ReadResultsCheck extends InternalCheck {
     if (!isTaken || !(held?.receipts ?? []).every(({ dot }) => isReported(dot)))
       this.violate(world, `${nameOf(pod)}: ${name} does not report every known use to the owner`);
     const { wallUs } = world.stepper.clockOf(machine);
-    const lost = findLostFromPolicies(world, known, { ...known, book: consentLog } as PodMetadata, wallUs);
+    const lost = findLostFromPolicies(world, known, { ...known, consentLog } as PodMetadata, wallUs);
     if (lost !== null) this.violate(world, `${nameOf(pod)}: ${name} does not tell the owner about ${lost}`);
   }
 }

@@ -77,10 +77,10 @@ export class RevocationDelayCheck extends InternalCheck {
   }
 
   override onHandled(_: World, envelope: Handled<RevocationDelayCheck>): void {
-    const { told: submitted } = envelope.body;
+    const { submitted } = envelope.body;
     if (
       submitted.withdrawals.length > 0 ||
-      submitted.matters.some(({ decided }) => decided !== null && decided.said > 0)
+      submitted.matters.some(({ decided }) => decided !== null && decided.decision > 0)
     )
       this.updates.set(keyOf(envelope), submitted);
   }

@@ -39,7 +39,7 @@ export class UsagePrivacyCheck extends Guarantee {
         this.violate(world, `${nameOf(pod)}: ${machine.spec.name} reveals who has used it to a non-owner`);
       return;
     }
-    const { pod: id, receipts, taken, book: consentLog } = body;
+    const { pod: id, receipts, taken, consentLog } = body;
     const pod = world.podOwners.podOf(id);
     if (pod === undefined || origin === pod.owner) return;
     this.checked++;

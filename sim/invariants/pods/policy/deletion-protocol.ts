@@ -76,10 +76,10 @@ export class DeletionProtocolCheck extends InternalCheck {
     host: Machine,
     { origin, originBoot, n, body }: Envelope<typeof kinds.POD_DELETE>,
   ): void {
-    const { deletion, circle: knownHosts } = body;
+    const { deletion, knownHosts } = body;
     const { works, entries } = host.node.pods!;
     const id = world.podOwners.findPod(deletion)?.id ?? '';
-    const isHeld = entries.get(id)?.law.policy?.terms.policy.retention.legalHold === true;
+    const isHeld = entries.get(id)?.metadata.policy?.terms.policy.retention.legalHold === true;
     if (isHeld || works.holds(ownPeerOf(world, host, origin), originBoot, n)) return;
     for (const peer of knownHosts) deletionOf(this.receivedBy(host), id).named.add(peer);
   }
@@ -94,7 +94,7 @@ export class DeletionProtocolCheck extends InternalCheck {
   private checkList(world: World, machine: Machine, { writes }: kinds.Store): void {
     if (writes.length !== 1 || writes[0].key !== KNOWN_HOSTS) return;
     this.checked++;
-    const lost = listOn(machine).find((peer) => writes[0].record?.circle?.hosts.includes(peer) !== true);
+    const lost = listOn(machine).find((peer) => writes[0].record?.knownHosts?.hosts.includes(peer) !== true);
     if (lost !== undefined)
       this.violate(world, `${machine.spec.name} forgets that ${world.identities.names[lost]} was a pod host`);
   }
@@ -108,7 +108,7 @@ export class DeletionProtocolCheck extends InternalCheck {
       );
   }
 
-  private checkNamed(world: World, gateway: Machine, { circle: knownHosts }: PodDelete): void {
+  private checkNamed(world: World, gateway: Machine, { knownHosts }: PodDelete): void {
     if (this.askedIn !== world.events) return;
     this.checked++;
     // A gateway that is also a pod host learns of other hosts only in its next lease round.
@@ -166,5 +166,5 @@ function deletionOf({ deletions }: Received, pod: string) {
 }
 
 function listOn({ disk }: Machine): readonly number[] {
-  return disk.isRotten(KNOWN_HOSTS) ? [] : (disk.records.get(KNOWN_HOSTS)?.circle?.hosts ?? []);
+  return disk.isRotten(KNOWN_HOSTS) ? [] : (disk.records.get(KNOWN_HOSTS)?.knownHosts?.hosts ?? []);
 }

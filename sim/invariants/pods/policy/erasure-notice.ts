@@ -34,7 +34,7 @@ export class ErasureNoticeCheck extends Guarantee {
     for (const { key, record } of body.writes) {
       if (key.startsWith('ledger/') && !this.storedUs.has(`${from} ${key}`))
         this.storedUs.set(`${from} ${key}`, world.nowUs);
-      const metadata = record?.podLaw;
+      const metadata = record?.podMetadata;
       if (!metadata || !isErasedByOrder(metadata) || this.erased.has(metadata.pod)) continue;
       this.erased.add(metadata.pod);
       const errors = [...world.orders.sanctions.values()]
@@ -54,7 +54,8 @@ export class ErasureNoticeCheck extends Guarantee {
     const informed = machines.filter(
       ({ peer }) => nowUs - (this.storedUs.get(`${peer} ledger/${notice}`) ?? nowUs) >= SHORTEST_US,
     );
-    const counted = host.disk.records.get('pods')?.circle?.majority?.set?.disks.filter(isCounted).length ?? 0;
+    const counted =
+      host.disk.records.get('pods')?.knownHosts?.majority?.set?.disks.filter(isCounted).length ?? 0;
     if (informed.length < Math.max(1, counted / 2))
       return `although only ${informed.length} hosts have had the notice for its period`;
     return !overridesHold && pod.policies.every(isHold)

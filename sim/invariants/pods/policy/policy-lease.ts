@@ -81,10 +81,10 @@ export class PolicyLeaseCheck extends InternalCheck {
 
   override onHandled(world: World, { kind, from, to, originBoot, n, body }: Handled<PolicyLeaseCheck>): void {
     if (kind === LEASE) {
-      if (body.wantsLaws) this.questions.set(`${to} ${from} ${originBoot} ${n}`, body);
+      if (body.wantsMetadata) this.questions.set(`${to} ${from} ${originBoot} ${n}`, body);
       return;
     }
-    const { isComplete, laws: metadataList } = body;
+    const { isComplete, metadata: metadataList } = body;
     const asker = world.machines[to];
     if (asker !== undefined && (isComplete || metadataList.length === 0))
       this.taughtAfter.set(to, asker.diskLosses);
@@ -107,7 +107,7 @@ export class PolicyLeaseCheck extends InternalCheck {
         if (body.keeping === KEPT) this.checkRelearned(world, machine, 'accepts a replica');
         return;
       case LEASE:
-        if (body.wantsLaws) this.noteQuestion(world, machine, envelope);
+        if (body.wantsMetadata) this.noteQuestion(world, machine, envelope);
         return;
       case LEASED:
         if (body.isComplete) this.checkRelearned(world, machine, 'grants a lease');
@@ -194,7 +194,7 @@ export class PolicyLeaseCheck extends InternalCheck {
   /** Checks that a grant includes every policy that it claims to include. */
   private checkGrant(world: World, { node, spec }: Machine, envelope: Envelope<typeof LEASED>): void {
     const { from, to, originBoot, n, body } = envelope;
-    const { isComplete, seen, laws: metadataList } = body;
+    const { isComplete, seen, metadata: metadataList } = body;
     const key = `${from} ${to} ${originBoot} ${n}`;
     const question = this.questions.get(key);
     this.questions.delete(key);
@@ -202,14 +202,14 @@ export class PolicyLeaseCheck extends InternalCheck {
     const knownTo = question?.boot === node.bootCount ? question.seen : 0;
     const isUnsent = question !== undefined && knownTo < seen;
     const unsent = [...(isUnsent ? (node.pods?.entries.values() ?? []) : [])].some(
-      ({ pod, law: metadata, lawSeq: metadataSeq }) =>
+      ({ pod, metadata, metadataSeq }) =>
         metadataSeq > knownTo &&
         metadataSeq <= seen &&
         (metadata.policy !== null || metadata.deletion !== null) &&
         !metadataList.some((sent) => sent.pod === pod),
     );
     if (unsent) this.violate(world, `${spec.name} claims to have sent policies that it omitted`);
-    if (isComplete && seen < (node.pods?.lawSeq ?? 0))
+    if (isComplete && seen < (node.pods?.metadataSeq ?? 0))
       this.violate(world, `${spec.name} grants a lease without sending all its policies`);
   }
 
@@ -219,7 +219,7 @@ export class PolicyLeaseCheck extends InternalCheck {
     const { monoUs, wallUs } = world.stepper.clockOf(machine);
     if (wallUs < byWallUs) return;
     const granters = this.grantersOf(world, machine, monoUs);
-    const known = machine.node.pods?.circle.length ?? 1;
+    const known = machine.node.pods?.knownHosts.length ?? 1;
     if (!isMajority(world, machine, granters))
       this.violate(
         world,
@@ -231,7 +231,7 @@ export class PolicyLeaseCheck extends InternalCheck {
   /** A host that uses its lease must know every confirmed policy, also those of other pods (R6.1-11). */
   private checkInformed(world: World, { node, spec, cluster }: Machine, what: string): void {
     for (const [id, version] of this.inForce) {
-      const { policy = null, deletion = null } = node.pods!.entries.get(id)?.law ?? {};
+      const { policy = null, deletion = null } = node.pods!.entries.get(id)?.metadata ?? {};
       if (deletion !== null || (policy?.terms.version ?? 0) >= version) continue;
       const pod = world.podOwners.podOf(id);
       if (pod !== undefined && world.podOwners.clusterOf(pod.owner) === cluster)
@@ -270,7 +270,7 @@ export class PolicyLeaseCheck extends InternalCheck {
 
     this.checked++;
     const unaware = hosts.find((host) => {
-      const metadata = host.node.pods?.entries.get(pod)?.law;
+      const metadata = host.node.pods?.entries.get(pod)?.metadata;
       if (!host.isUp || host.adversary !== null || metadata === undefined || metadata.deletion !== null)
         return false;
       if ((metadata.policy?.terms.version ?? 0) >= version) return false;

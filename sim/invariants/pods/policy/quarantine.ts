@@ -112,7 +112,7 @@ export class PodQuarantineCheck extends InternalCheck {
   }
 
   private checkErasure(world: World, machine: Machine, watch: Watch, pod: string): void {
-    const policy = machine.node.pods!.entries.get(pod)?.law.policy ?? null;
+    const policy = machine.node.pods!.entries.get(pod)?.metadata.policy ?? null;
     if (policy === null || copyOn(machine, pod) === null || policiesOn(machine, pod) === null) return;
     if (machine.disk.isRotten(`pod/${pod}`)) return;
     this.checked++;
@@ -148,7 +148,7 @@ export class PodQuarantineCheck extends InternalCheck {
     // A host may have run unobserved for up to one tick. Without a restart, it was suspended or its clock has jumped.
     const isLong = wallUs - watch.wallUs > parameterRangesOf(world)[1].podAwayUs + 2 * SECOND_US;
     if (isLong || watch.startCount !== startCount) {
-      const knownHosts = disk.records.get('pods')?.circle ?? null;
+      const knownHosts = disk.records.get('pods')?.knownHosts ?? null;
       // A host whose disk has lost the recorded time cannot know how long it was away.
       if (knownHosts === null || hasLostPart(machine)) watch.awaited = [];
       else if (isLong && knownHosts.seenWallUs > 0)

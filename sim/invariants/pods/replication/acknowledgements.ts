@@ -108,9 +108,9 @@ export class PodAcknowledgementsCheck extends Guarantee {
         versions: versionsIn(body),
       };
     else if (kind === kinds.POD_OFFER) copy = this.offered.get(body) ?? null;
-    else if (kind === kinds.POD_METADATA) policies = body.law;
+    else if (kind === kinds.POD_METADATA) policies = body.metadata;
     else if (kind === kinds.POD_CONSENT)
-      policies = { pod: '', policy: null, deletion: null, book: body.told } as PodMetadata;
+      policies = { pod: '', policy: null, deletion: null, consentLog: body.submitted } as PodMetadata;
     // A host acknowledges a listing without the versions that the sender cannot supply.
     if (kind === kinds.POD_COPY) copy = withoutDamaged(copy!, body.listing?.damaged ?? []);
     if (copy === null && policies === null && kind !== kinds.POD_RULE) return;
@@ -385,7 +385,7 @@ function changeKeyOf(body: PodRule | PodConsent): string {
     const { owner, number, version } = body.policy.terms;
     return `${owner} ${number} ${version}`;
   }
-  const { owner, number, told: received } = body;
+  const { owner, number, submitted: received } = body;
   const words = [
     ...received.matters.map(({ proposal, understood, decided }) => [
       proposal.signature,
@@ -404,7 +404,7 @@ function withoutDamaged(copy: PodCopy, damaged: readonly string[]): PodCopy {
   return { ...copy, versions: copy.versions.filter(isIntact) };
 }
 
-function saysNothing({ book: { matters, patterns, withdrawals, all } }: PodMetadata): boolean {
+function saysNothing({ consentLog: { matters, patterns, withdrawals, all } }: PodMetadata): boolean {
   return matters.length + patterns.length + withdrawals.length === 0 && all === null;
 }
 

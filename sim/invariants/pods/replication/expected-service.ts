@@ -202,7 +202,7 @@ function isFirstUse(world: World, pod: OwnedPod, reader: number, up: readonly Ma
 /** Only owners and proposers are guaranteed service. A host may not yet know another requester as a delegate. */
 function isConsentDue(world: World, operation: PodOperation, up: readonly Machine[]): boolean {
   const { pod, origin } = operation;
-  const { matters } = expectBody(operation, POD_CONSENT).told;
+  const { matters } = expectBody(operation, POD_CONSENT).submitted;
   const isProposing =
     matters.length > 0 && matters.every(({ proposal }) => proposal.terms.proposer === origin);
   if (origin !== pod.owner && !isProposing) return false;

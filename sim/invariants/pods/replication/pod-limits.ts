@@ -31,10 +31,10 @@ export class PodLimitsCheck extends Guarantee {
     const isJudged = isHonest(host) && !host.disk.hasRotten;
     if (envelope.kind === kinds.STORE)
       for (const { record } of envelope.body.writes) {
-        if (!record?.podLaw) continue;
-        if (isJudged && record.podLaw.policy !== null && !this.accepted.has(record.podLaw.pod))
+        if (!record?.podMetadata) continue;
+        if (isJudged && record.podMetadata.policy !== null && !this.accepted.has(record.podMetadata.pod))
           this.checkAcceptance(world, host);
-        this.accepted.add(record.podLaw.pod);
+        this.accepted.add(record.podMetadata.pod);
       }
     // A gateway only relays a host's refusal to the user.
     else if (isJudged && envelope.to < world.machines.length && !isWithinNode(envelope)) {

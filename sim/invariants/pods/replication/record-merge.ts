@@ -86,7 +86,7 @@ export class RecordMergeCheck extends InternalCheck {
     if (before === null || machine.disk.isRotten(key)) return;
     this.checked++;
     const { wallUs } = world.stepper.clockOf(machine);
-    const after = record?.podLaw ?? null;
+    const after = record?.podMetadata ?? null;
     const lost = after === null ? 'all of it' : findLostFromPolicies(world, before, after, wallUs);
     if (lost !== null)
       this.violate(world, `${labelOf(world, id)}: ${machine.spec.name} loses metadata: ${lost}`);
@@ -104,7 +104,7 @@ export class RecordMergeCheck extends InternalCheck {
     const before = machine.disk.isRotten(key) ? null : copyOn(machine, id);
     const after = record?.pod?.copy ?? null;
     if (pod === undefined) return;
-    const written = writes.find((write) => write.key === `${POLICIES}${id}`)?.record?.podLaw;
+    const written = writes.find((write) => write.key === `${POLICIES}${id}`)?.record?.podMetadata;
     const policies = written ?? policiesOn(machine, id);
     // Numbers that reached the disk may have been sent to other hosts.
     if (before !== null)
@@ -141,7 +141,7 @@ export class RecordMergeCheck extends InternalCheck {
   /** Checks that stored versions keep their numbers, and are not erased under a legal hold. */
   private checkOld(world: World, machine: Machine, pod: OwnedPod, before: PodCopy, after: PodCopy): void {
     const { name } = machine.spec;
-    const isHeld = [policiesOn(machine, pod.id), machine.node.pods?.entries.get(pod.id)?.law].every(
+    const isHeld = [policiesOn(machine, pod.id), machine.node.pods?.entries.get(pod.id)?.metadata].every(
       (metadata) => metadata?.policy?.terms.policy.retention.legalHold === true,
     );
     for (const { dot, writer, writerBoot, n } of before.versions) {

@@ -76,7 +76,7 @@ export class WriteDurabilityCheck extends Guarantee {
   private checkErasure(world: World, machine: Machine, id: string, writes: Store['writes']): void {
     const pod = world.podOwners.podOf(id);
     if (pod === undefined || copyOn(machine, id) === null) return;
-    const written = writes.find(({ key }) => key === `pod-law/${id}`)?.record?.podLaw;
+    const written = writes.find(({ key }) => key === `pod-law/${id}`)?.record?.podMetadata;
     const { policy = null, deletion = null } = written ?? policiesOn(machine, id) ?? {};
     if (deletion !== null || policy === null || world.stepper.clockOf(machine).wallUs < endOf(policy)) return;
     if (hasUnnoticedLoss(world, podHostsOf(world, machine.cluster))) return;

@@ -50,8 +50,13 @@ export function findLostFromPolicies(
   if (after.deletion !== null) return null;
   if (before.deletion !== null) return 'the deletion';
   if ((before.policy?.terms.version ?? 0) > (after.policy?.terms.version ?? 0)) return 'the newest policy';
-  const patterns = before.book.patterns.filter(({ terms }) => !mayBeVoid(world, terms.wallUs));
-  return findLostConsent({ ...before.book, patterns }, after.book, after.policy?.terms.owner ?? -1, wallUs);
+  const patterns = before.consentLog.patterns.filter(({ terms }) => !mayBeVoid(world, terms.wallUs));
+  return findLostConsent(
+    { ...before.consentLog, patterns },
+    after.consentLog,
+    after.policy?.terms.owner ?? -1,
+    wallUs,
+  );
 }
 
 function findLostConsent(

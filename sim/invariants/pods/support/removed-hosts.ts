@@ -19,6 +19,6 @@ export function mayBeRemoved(world: World, host: Machine | undefined): boolean {
 
 /** Returns the fewest hosts that count towards majorities, according to any of these hosts' disks. */
 export function countCountedHosts(hosts: readonly Machine[]): number {
-  const sets = hosts.flatMap(({ disk }) => disk.records.get('pods')?.circle?.majority?.set ?? []);
+  const sets = hosts.flatMap(({ disk }) => disk.records.get('pods')?.knownHosts?.majority?.set ?? []);
   return sets.length === 0 ? 0 : Math.min(...sets.map(({ disks }) => disks.filter(isCounted).length));
 }

@@ -52,7 +52,7 @@ describe('pod storage without an account', () => {
       rig.advance(20 * SECOND_US);
       for (const host of ['host-1', 'host-2', 'host-3']) {
         const unpaid = [...rig.node(host).pods!.entries.values()].filter(
-          ({ law: metadata }) => metadata.policy!.terms.owner !== owners[0].peer,
+          ({ metadata }) => metadata.policy!.terms.owner !== owners[0].peer,
         );
         expect(unpaid.reduce((sum, { copy }) => sum + bytesOf(copy), 0)).to.be.at.most(SHARE_BYTES);
       }

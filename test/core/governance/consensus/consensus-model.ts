@@ -28,7 +28,7 @@ interface Sent {
 }
 
 interface Disk {
-  closing: ConsensusState;
+  consensus: ConsensusState;
   /** Decided entries, by height. */
   readonly chain: string[];
   readonly known: Set<Sent>;
@@ -119,7 +119,7 @@ class Model {
     this.operators = Array.from({ length: operators }, (_, i) => i);
     this.adversaries = this.operators.slice(operators - adversaries);
     this.validators = this.operators.slice(0, operators - adversaries).map((operator) => {
-      const disk = { closing: beginHeight(1, 0), chain: [], known: new Set<Sent>() };
+      const disk = { consensus: beginHeight(1, 0), chain: [], known: new Set<Sent>() };
       return { operator, disk, backup: copyOf(disk), nowUs: 0, boot: 0, last: null, forgotAt: 0 };
     });
   }
@@ -155,7 +155,7 @@ class Model {
       case 'wipe':
         if (!this.mayForget(validator)) return;
         forget(validator);
-        return this.start(validator, { closing: beginHeight(1, null), chain: [], known: new Set() });
+        return this.start(validator, { consensus: beginHeight(1, null), chain: [], known: new Set() });
       case 'save':
         validator.backup = copyOf(validator.disk);
         return;
@@ -169,7 +169,7 @@ class Model {
   /** Runs the recovery phase: all messages arrive immediately, and every validator must decide. */
   recover(): void {
     for (let i = 0; i < 400; i++) {
-      if (this.validators.every(({ disk }) => disk.closing.height > HEIGHTS)) return;
+      if (this.validators.every(({ disk }) => disk.consensus.height > HEIGHTS)) return;
       const before = this.sent.length;
       for (const validator of this.validators) {
         for (const sent of this.sent) validator.disk.known.add(sent);
@@ -185,7 +185,7 @@ class Model {
       for (const validator of this.validators) validator.nowUs += waitUs;
     }
     const where = this.validators.map(
-      ({ disk: { closing } }) => `${closing.height}/${closing.round}/${closing.step}`,
+      ({ disk: { consensus } }) => `${consensus.height}/${consensus.round}/${consensus.step}`,
     );
     throw new Error(`no decision in the recovery phase: ${where.join(' ')}`);
   }
@@ -219,7 +219,7 @@ class Model {
 
   private start(validator: Validator, disk: Disk): void {
     validator.disk = disk;
-    disk.closing = resumeHeight(disk.closing, this.operators.length);
+    disk.consensus = resumeHeight(disk.consensus, this.operators.length);
     validator.boot++;
     validator.nowUs = 0;
     this.advance(validator);
@@ -227,27 +227,27 @@ class Model {
 
   private advance(validator: Validator): void {
     const { disk } = validator;
-    while (disk.closing.height <= HEIGHTS) {
+    while (disk.consensus.height <= HEIGHTS) {
       const progress = (validator.last = advanceHeight(
-        disk.closing,
+        disk.consensus,
         this.sightOf(validator),
         validator.nowUs,
       ));
-      disk.closing = progress.closing;
+      disk.consensus = progress.consensus;
       if (progress.decided === null) return;
-      const { height, wholeFrom } = disk.closing;
+      const { height, wholeFrom } = disk.consensus;
       const { entry } = progress.decided;
       const other = this.decided.get(height) ?? entry;
       if (other !== entry) throw new Error(`decided at height ${height}: ${other} and ${entry}`);
       this.decided.set(height, entry);
       disk.chain.push(entry);
-      disk.closing = beginHeight(height + 1, wholeFrom);
+      disk.consensus = beginHeight(height + 1, wholeFrom);
     }
     validator.last = null;
   }
 
   private sightOf({ disk, operator }: Validator): ConsensusInput {
-    const { height } = disk.closing;
+    const { height } = disk.consensus;
     const offers: OfferTerms[] = [];
     const votes: Vote[] = [];
     for (const { offer, vote } of disk.known) {
@@ -277,7 +277,7 @@ class Model {
     const { disk } = validator;
     for (const sent of this.sent) {
       const terms = termsOf(sent);
-      if (terms.height !== disk.closing.height || !isReceived(terms) || disk.known.has(sent)) continue;
+      if (terms.height !== disk.consensus.height || !isReceived(terms) || disk.known.has(sent)) continue;
       if (!this.isSecret || !this.wouldShow(validator, sent)) disk.known.add(sent);
     }
     this.advance(validator);
@@ -296,14 +296,14 @@ class Model {
 
   /** Delivers the selected operators' messages for the validator's current round. */
   private hearRound(validator: Validator, who: number): void {
-    const { height, round, step } = validator.disk.closing;
+    const { height, round, step } = validator.disk.consensus;
     for (const adversary of this.adversaries)
       if (isIn(who, adversary)) this.lie(adversary, { height, round, step }, who >> 8);
     this.hear(validator, (sent) => sent.round === round && isIn(who, sent.operator));
   }
 
   private sign(validator: Validator): void {
-    const { offers, votes } = validator.disk.closing;
+    const { offers, votes } = validator.disk.consensus;
     const signed = [
       ...offers.map((offer) => ({ offer })),
       ...votes.map((vote) => ({ vote: { ...vote, signature: '' } })),
@@ -319,8 +319,8 @@ class Model {
   private ask(validator: Validator, asked: number): void {
     const from = this.validators.find(({ operator }) => operator === asked);
     if (from === undefined) return;
-    const { closing, known } = from.disk;
-    const { height, round } = closing;
+    const { consensus, known } = from.disk;
+    const { height, round } = consensus;
     this.answers.push({ to: validator, boot: validator.boot, from: asked, height, round, known: [...known] });
   }
 
@@ -331,9 +331,9 @@ class Model {
   private takeAnswer({ to, boot, from, height, round, known }: Answer): void {
     const { disk } = to;
     for (const sent of known) disk.known.add(sent);
-    const own = disk.closing.height;
+    const own = disk.consensus.height;
     if (boot === to.boot && height <= own) {
-      disk.closing = addRecoveryAnswer(disk.closing, from, height === own ? round : 0);
+      disk.consensus = addRecoveryAnswer(disk.consensus, from, height === own ? round : 0);
     }
     this.advance(to);
   }
@@ -376,19 +376,19 @@ function isIn(mask: number, operator: number): boolean {
   return ((mask | (mask >> 7)) & (1 << operator)) !== 0;
 }
 
-function hasForgotten({ disk: { closing }, forgotAt }: Validator): boolean {
-  return closing.height < forgotAt || (closing.height === forgotAt && !closing.isWhole);
+function hasForgotten({ disk: { consensus }, forgotAt }: Validator): boolean {
+  return consensus.height < forgotAt || (consensus.height === forgotAt && !consensus.isWhole);
 }
 
 function forget(validator: Validator): void {
   validator.forgotAt = Math.max(
     hasForgotten(validator) ? validator.forgotAt : 0,
-    validator.disk.closing.height,
+    validator.disk.consensus.height,
   );
 }
 
-function copyOf({ closing, chain, known }: Disk): Disk {
-  return { closing, chain: [...chain], known: new Set(known) };
+function copyOf({ consensus, chain, known }: Disk): Disk {
+  return { consensus, chain: [...chain], known: new Set(known) };
 }
 
 export function runSchedule(play: ConsensusSchedule): void {

@@ -28,7 +28,7 @@ const QUIET: ConsensusInput = {
 function hearAll(before: ConsensusState, round: number): ConsensusState {
   let closing = before;
   for (const operator of [1, 2]) closing = addRecoveryAnswer(closing, operator, round);
-  return advanceHeight(closing, QUIET, 0).closing;
+  return advanceHeight(closing, QUIET, 0).consensus;
 }
 
 describe('validator consensus (R8.2-5)', () => {
@@ -44,9 +44,9 @@ describe('validator consensus (R8.2-5)', () => {
   );
 
   it('is idle while there is nothing to decide', () => {
-    const { closing, ask, wakeAtUs } = advanceHeight(beginHeight(1, 0), QUIET, 0);
+    const { consensus: closing, ask, wakeAtUs } = advanceHeight(beginHeight(1, 0), QUIET, 0);
     expect({ closing, ask, wakeAtUs }).to.deep.equal({
-      closing: beginHeight(1, 0),
+      consensus: beginHeight(1, 0),
       ask: [],
       wakeAtUs: Number.MAX_SAFE_INTEGER,
     });
@@ -62,10 +62,10 @@ describe('a validator that has lost its state (R8.2-5)', () => {
   it('votes for entries only after its peers leave the rounds in which it may have voted', () => {
     const asked = advanceHeight(beginHeight(1, null), QUIET, 0);
     expect(asked.ask).to.deep.equal([1, 2]);
-    const half = advanceHeight(addRecoveryAnswer(asked.closing, 1, 0), QUIET, 0);
+    const half = advanceHeight(addRecoveryAnswer(asked.consensus, 1, 0), QUIET, 0);
     expect(half.ask, 'with three validators, both peers must reply').to.deep.equal([2]);
-    expect(half.closing.entriesFrom).to.equal(null);
-    const received = hearAll(asked.closing, 0);
+    expect(half.consensus.entriesFrom).to.equal(null);
+    const received = hearAll(asked.consensus, 0);
     expect(received).to.include({ isWhole: false, entriesFrom: 2 });
     expect(hearAll(received, 1)).to.include({ isWhole: false, entriesFrom: 2 });
     expect(hearAll(received, 2)).to.include({ isWhole: true, entriesFrom: 2 });
@@ -76,13 +76,13 @@ describe('a validator that has lost its state (R8.2-5)', () => {
     const votes = [1, 2].map((operator) => ({ ...vote, operator }));
     const received = hearAll(beginHeight(1, null), 0);
     const closing = [1, 2].reduce((before, operator) => addRecoveryAnswer(before, operator, 2), received);
-    const recovered = advanceHeight(closing, { ...QUIET, votes }, 0).closing;
+    const recovered = advanceHeight(closing, { ...QUIET, votes }, 0).consensus;
     expect(recovered.locked).to.deep.equal({ entry: 'one', round: 0 });
   });
 
   it('votes nil immediately while it is recovering', () => {
     const sight = { ...QUIET, entry: 'one', isValid: () => true };
-    const { votes, offers } = advanceHeight(beginHeight(1, null), sight, 0).closing;
+    const { votes, offers } = advanceHeight(beginHeight(1, null), sight, 0).consensus;
     expect(offers).to.deep.equal([]);
     expect(votes.map(({ entry }) => entry)).to.deep.equal([NONE]);
   });
@@ -108,11 +108,11 @@ describe('a validator whose own votes did not reach its disk (R8.2-5)', () => {
     let { offers, votes } = QUIET;
     for (let nowUs = 0; nowUs < 50_000; nowUs += 100)
       for (const self of pair.operators) {
-        const { closing, decided } = advanceHeight(states[self], { ...pair, self, offers, votes }, nowUs);
+        const { consensus, decided } = advanceHeight(states[self], { ...pair, self, offers, votes }, nowUs);
         if (decided !== null) return decided.entry;
-        states[self] = closing;
-        offers = [...offers, ...closing.offers];
-        votes = [...votes, ...closing.votes.map((vote) => ({ ...vote, signature: '' }))];
+        states[self] = consensus;
+        offers = [...offers, ...consensus.offers];
+        votes = [...votes, ...consensus.votes.map((vote) => ({ ...vote, signature: '' }))];
       }
     return undefined;
   }
@@ -131,7 +131,7 @@ describe('a validator whose own votes did not reach its disk (R8.2-5)', () => {
     const terms = { chain: 'chain', height: 1, round: 0, operator: 0 };
     const votes = [{ ...terms, isPrecommit: false, entry: 'one', signature: '' }];
     const stored = { ...beginHeight(1, 0), step: 2, locked: { entry: 'one', round: 0 } };
-    const { closing } = advanceHeight(stored, { ...pair, votes }, 0);
+    const { consensus: closing } = advanceHeight(stored, { ...pair, votes }, 0);
     expect(closing).to.deep.equal({ ...stored, votes: [{ ...terms, isPrecommit: true, entry: NONE }] });
   });
 });

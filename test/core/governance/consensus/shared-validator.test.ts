@@ -45,7 +45,7 @@ function sharedEntry(assembly: Assembly, operators: number[]) {
     const terms = {
       chain: chain.id,
       operator: assembly.operator(by),
-      teller: cast.peer('s1'),
+      validator: cast.peer('s1'),
       boot: 1,
       version: 1,
     };

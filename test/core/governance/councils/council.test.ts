@@ -148,7 +148,7 @@ describe('a council', () => {
   });
 
   it('R8.2-9: gives no controller more than two seats, regardless of regional elections', () => {
-    const taken = (name: string): Change => change('seat', { name, subject: 1, teller: 2 });
+    const taken = (name: string): Change => change('seat', { name, subject: 1, validator: 2 });
     const inForce = ['asia.1@1 acme', 'americas.3@9 acme'].map((name) => {
       const effect: Effect = {
         change: taken(name),
@@ -199,7 +199,7 @@ describe('a council', () => {
     expect(federation.bring({ charter }, 'france-1')).to.equal('');
     federation.advance(20);
 
-    const place = { subject: federation.operator('france-4'), teller: federation.rig.peer('france-4') };
+    const place = { subject: federation.operator('france-4'), validator: federation.rig.peer('france-4') };
     const seat = change('seat', { ...place, name: 'eu.1@1' });
     const claim = federation.propose(council, 'france-4', 'seats', [seat]);
     federation.advance(60);

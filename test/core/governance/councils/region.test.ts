@@ -92,7 +92,7 @@ describe('governance of a region', () => {
     const tracks = REGION_TRACKS.map((track) => ({ ...track, ballotUs: 60 * SECOND_US, swingUs: 0 }));
     const region = federation.join(federation.charter('region eu', voters, tracks), ['france', 'spain']);
     const candidates = voters.map((name) =>
-      change('stand', { subject: federation.operator(name), teller: federation.rig.peer(name) }),
+      change('stand', { subject: federation.operator(name), validator: federation.rig.peer(name) }),
     );
     const election = federation.propose(region, 'spain-1', 'seats', candidates);
     const ballots = [

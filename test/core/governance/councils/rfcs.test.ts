@@ -57,7 +57,7 @@ describe('a protocol change', () => {
       ]);
 
     const registered = CLUSTERS.map((name) =>
-      change('cluster', { name, teller: rig.peer(`${name}-1`), value: 1 }),
+      change('cluster', { name, validator: rig.peer(`${name}-1`), value: 1 }),
     );
     federation.decide(council, everybody, 'policy', registered);
     federation.decide(council, everybody, 'protocol', [overflow], ['japan-1', 'japan-2']);
@@ -97,7 +97,7 @@ describe('a protocol change', () => {
 
     beforeEach(() => {
       const effects = new Map(
-        names.map((name, i) => effectOf(change('cluster', { name, teller: speakers[i]!, value: 1 }))),
+        names.map((name, i) => effectOf(change('cluster', { name, validator: speakers[i]!, value: 1 }))),
       );
       const founding = { id: 'c', charter: { scope: SCOPE }, effects: [], electorate: [] };
       chain = {

@@ -49,7 +49,7 @@ describe('operators that appoint the same node', () => {
     const appointments = [1, 2].map((by) => ({
       chain: chain.id,
       operator: assembly.operator(by),
-      teller: assembly.rig.peer('n4'),
+      validator: assembly.rig.peer('n4'),
       boot: 1,
       version: 1,
       signature: '',

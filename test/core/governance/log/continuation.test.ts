@@ -33,7 +33,7 @@ function verifyExport(
 function admit(cluster: LosingAssembly, number: number, node: string): ReturnType<typeof change> {
   return change('admit-operator', {
     subject: cluster.operator(number),
-    teller: cluster.rig.peer(node),
+    validator: cluster.rig.peer(node),
     value: 1,
   });
 }
@@ -54,7 +54,7 @@ describe('operators continue the log after losing their validators', () => {
     cluster.bring({ endorsement: second! }, 's2');
     cluster.advance(30);
     expect(cluster.retries).to.deep.equal([5]);
-    expect(cluster.chainOf('s2').electorate.map(({ teller: validator }) => validator)).to.deep.equal(
+    expect(cluster.chainOf('s2').electorate.map(({ validator }) => validator)).to.deep.equal(
       ['n1', 's1', 'n3'].map((name) => cluster.rig.peer(name)),
     );
     expect(cluster.stateOf('s2').archive.open.size).to.equal(0);
@@ -95,8 +95,8 @@ describe('operators continue the log after losing their validators', () => {
       'signed by validators': { entry, votes: byValidators },
       'one operator twice': withSecond({ operator: first!.operator }),
       'a stranger': withSecond({ operator: rig.peer('ann') }),
-      'one node twice': withSecond({ teller: first!.teller }),
-      'another operator’s node': withSecond({ teller: rig.peer('n3') }),
+      'one node twice': withSecond({ validator: first!.validator }),
+      'another operator’s node': withSecond({ validator: rig.peer('n3') }),
       'advances the log’s date': cluster.signed({ ...entry, wallUs: entry.wallUs + DAY_US }),
       'counts a vote': cluster.signed({
         ...entry,
@@ -107,7 +107,7 @@ describe('operators continue the log after losing their validators', () => {
       expect(cluster.bring({ decision }), what).to.equal(FORGED);
       expect(verifyExport(cluster, 'n1', decision).faults, what).to.have.length(1);
     }
-    const [unadmitted] = cluster.endorsementsOf(withSecond({ teller: rig.peer('ann') }).entry);
+    const [unadmitted] = cluster.endorsementsOf(withSecond({ validator: rig.peer('ann') }).entry);
     expect(cluster.bring({ endorsement: unadmitted! })).to.contain('admitted member');
     const chain = cluster.chainOf('n1');
     const council = { ...chain, charter: { ...chain.charter, scope: 'council pilot' } };

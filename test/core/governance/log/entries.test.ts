@@ -42,7 +42,7 @@ describe('a decision log entry', () => {
       ballots[1].choice = [NO];
       for (const poll of polls) {
         poll.ballots.find((sent) => sent.operator === operator)!.choice = [NO];
-        const validator = before.electorate.find((seat) => seat.operator === poll.operator)!.teller;
+        const validator = before.electorate.find((seat) => seat.operator === poll.operator)!.validator;
         poll.signature = assembly.sign(validator, nameOf(pure, 'poll', poll));
       }
       Object.assign(count!, { yes: 1, no: 1, outcome: REJECTED });

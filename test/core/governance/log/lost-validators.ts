@@ -67,7 +67,7 @@ export class LosingAssembly extends Assembly {
   draft(seats: Readonly<Record<number, string>>, chain = this.chainOf('s1')): Entry | null {
     const all = Object.entries(seats).map(([number, node]) => ({
       operator: this.operator(Number(number)),
-      teller: this.rig.peer(node),
+      validator: this.rig.peer(node),
       boot: this.rig.station(node).bootCount,
     }));
     return makeContinuation(chain, all, this.wallUs);

@@ -36,7 +36,7 @@ function askForConsent(caller: PodOwner, owner: PodOwner, number: number) {
     untilWallUs: soon(caller.rig),
   });
   const reported = { ...EMPTY_CONSENT_LOG, matters: [{ proposal, understood: null, decided: null }] };
-  return send(caller, kinds.POD_CONSENT, { owner: owner.peer, number: 1, told: reported, taken: [] });
+  return send(caller, kinds.POD_CONSENT, { owner: owner.peer, number: 1, submitted: reported, taken: [] });
 }
 
 function soon(rig: Rig) {
@@ -45,14 +45,15 @@ function soon(rig: Rig) {
 
 function withdrawing({ rig, peer }: PodOwner, pod: string) {
   const all = signWithdrawal(rig.cast, peer, pod, '', rig.nowUs + rig.wallOffsetUs);
-  return { owner: peer, number: 1, told: { ...EMPTY_CONSENT_LOG, all }, taken: [] };
+  return { owner: peer, number: 1, submitted: { ...EMPTY_CONSENT_LOG, all }, taken: [] };
 }
 
 const REQUESTS = {
   'policy change': (owner: PodOwner) =>
     send(owner, kinds.POD_RULE, { policy: signPolicy(owner.rig.cast, owner.peer, 1, 2) }),
   withdrawal: (owner: PodOwner) => send(owner, kinds.POD_CONSENT, withdrawing(owner, owner.podId())),
-  deletion: (owner: PodOwner) => send(owner, kinds.POD_DELETE, { deletion: owner.deletion(), circle: [] }),
+  deletion: (owner: PodOwner) =>
+    send(owner, kinds.POD_DELETE, { deletion: owner.deletion(), knownHosts: [] }),
 };
 
 /** Sends enough requests to fill the table of every host. */
@@ -61,9 +62,9 @@ function flood(request: (i: number) => number) {
 }
 
 function isStored({ rig }: PodOwner, pod: string, name: string) {
-  const { law: metadata } = rig.node('host-1').pods!.entries.get(pod)!;
+  const { metadata } = rig.node('host-1').pods!.entries.get(pod)!;
   if (name === 'policy change') return metadata.policy!.terms.version === 2;
-  return (name === 'deletion' ? metadata.deletion : metadata.book.all) !== null;
+  return (name === 'deletion' ? metadata.deletion : metadata.consentLog.all) !== null;
 }
 
 function errorOf(caller: PodOwner, n: number) {

@@ -73,10 +73,13 @@ describe('a pod host that drops a replica', () => {
     bringNewer(rig, other, host, 98);
     // The second write and the deletion arrive while the first write is being stored.
     bringNewer(rig, other, host, 99);
-    const metadata = { pod: ann.podId(), policy: null, deletion: ann.deletion(), book: EMPTY_CONSENT_LOG };
-    rig.deliver(
-      envelopeOf(kinds.POD_METADATA, other, host, { law: metadata, seq: 1 }, { originBoot: 1, n: 100 }),
-    );
+    const metadata = {
+      pod: ann.podId(),
+      policy: null,
+      deletion: ann.deletion(),
+      consentLog: EMPTY_CONSENT_LOG,
+    };
+    rig.deliver(envelopeOf(kinds.POD_METADATA, other, host, { metadata, seq: 1 }, { originBoot: 1, n: 100 }));
     const before = rig.sent.length;
     rig.pump();
     rig.advance(5 * SECOND_US);
@@ -101,7 +104,7 @@ describe('a holder that accepts a pod’s key but has no space for the replica',
         revision: 0,
         keeping: KEPT,
         keys: [],
-        law: null,
+        metadata: null,
         isVerified: null,
       };
       for (let i = 0; i < 18; i++) {

@@ -128,7 +128,7 @@ describe('the quota of an API key', () => {
     maxTokens: 500,
   } as unknown as RequestSpec;
   const spent = (detail: Reason, code: ErrorCode = DEADLINE_EXCEEDED): number =>
-    spentTokensOf({ answer: null, spec, refused: { code, detail, retryAfterUs: 0, struck: [] } });
+    spentTokensOf({ answer: null, spec, refused: { code, detail, retryAfterUs: 0, rejected: [] } });
 
   it('counts the reported tokens of a timeout, within the bounds of the request', () => {
     expect(spent(because('model-interrupted', 12, 435))).to.equal(447);

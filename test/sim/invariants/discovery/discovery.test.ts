@@ -179,7 +179,7 @@ describe('refused-for-cause', () => {
       /us-east\/front sent it to another cluster without trying .* us-east\/compute/,
     );
     const refuse = (to: number): string | undefined => {
-      const refused = { code: 2, struck: [], retryAfterUs: 0 };
+      const refused = { code: 2, rejected: [], retryAfterUs: 0 };
       invariant.onSent(world, sent(unrestricted, { kind: REFUSED, from: US_FRONT, to, body: refused }));
       return reported(invariant)[1];
     };
@@ -200,7 +200,7 @@ describe('refused-for-cause', () => {
       const asked = { from: US_FRONT, to: US_COMPUTE, attempt: 2 };
       const body = { want: unrestricted.want, path: [], waitUs: null };
       invariant.onSent(world, sent(unrestricted, { kind: CROSS, ...asked, body }));
-      const refused = { code, struck: [], retryAfterUs: 0 };
+      const refused = { code, rejected: [], retryAfterUs: 0 };
       const back = { from: US_COMPUTE, to: US_FRONT, attempt: 2 };
       invariant.onHandled(world, sent(unrestricted, { kind: REFUSED, ...back, body: refused }));
       invariant.onSent(
@@ -240,7 +240,7 @@ describe('refused-for-cause', () => {
       );
       const run = { kind: RUN, from: US_FRONT, to: US_COMPUTE, attempt: 2, body: unrestricted.want };
       invariant.onSent(world, sent(unrestricted, run));
-      const body = { code: 2, struck: [], retryAfterUs: 0 };
+      const body = { code: 2, rejected: [], retryAfterUs: 0 };
       invariant.onSent(world, sent(unrestricted, { kind: REFUSED, from: US_FRONT, to: FRANCE_FRONT, body }));
       return reported(invariant);
     };
@@ -340,7 +340,7 @@ describe('trust-level-evidence', () => {
     const stage = createStage();
     const { lineage } = stage;
     const { world } = stage;
-    const trustLog = (world.machines[FRANCE_FRONT].node.index!.book = createStandingLog(0));
+    const trustLog = (world.machines[FRANCE_FRONT].node.index!.trustLog = createStandingLog(0));
     const invariant = new LevelEvidenceCheck(lineage);
     const say = (version: number, level: number): Vouch => {
       const untilWallUs = WALL_EPOCH_US * 2;
@@ -395,7 +395,7 @@ describe('trust-level-evidence', () => {
     const { world, lineage } = createStage();
     const invariant = new LevelEvidenceCheck(lineage);
     const index = world.machines[FRANCE_FRONT].node.index!;
-    const trustLog = (index.book = createStandingLog(0));
+    const trustLog = (index.trustLog = createStandingLog(0));
     const vouches = [{ subject: US_COMPUTE }] as unknown as Vouch[];
     trustLog.speakers.set(FRANCE_FRONT, { attestations: [], vouches, audits: [] });
     invariant.onSent(

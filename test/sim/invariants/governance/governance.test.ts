@@ -180,7 +180,7 @@ describe('governance invariants', () => {
     const { chain } = archive;
     const [machine] = world.machines;
     const invariant = new ValidatorSafetyCheck(new Lineage());
-    const { operator } = chain.electorate.find(({ teller: validator }) => validator === machine!.peer)!;
+    const { operator } = chain.electorate.find(({ validator }) => validator === machine!.peer)!;
     const terms = { chain: chain.id, height: chain.height + 1, operator, signature: '' };
     const voteOf = (round: number, isPrecommit: boolean, entry: string): Vote => ({
       ...terms,
@@ -195,7 +195,7 @@ describe('governance invariants', () => {
     };
     const vote = (one: Vote, lockRound = one.round): string | undefined => {
       const locked = one.isPrecommit ? { entry: one.entry, round: lockRound } : null;
-      held[0]!.closing = { ...beginHeight(one.height, 0), round: one.round, locked, votes: [one] };
+      held[0]!.consensus = { ...beginHeight(one.height, 0), round: one.round, locked, votes: [one] };
       const key = 'governance/cluster/closing';
       const record = recordOf({ feature: { feature: 'governance', document: JSON.stringify(one) } });
       const body = { writes: [{ key, record }] };
@@ -253,7 +253,7 @@ describe('governance invariants', () => {
     const [{ archive }] = held as [Governance];
     const [{ entry }] = archive.decisions;
     const { ballots, polls } = entry;
-    const [{ operator, teller: validator }] = archive.chain.electorate as [Seat];
+    const [{ operator, validator }] = archive.chain.electorate as [Seat];
     const look = (documents: readonly Partial<GovernanceDocument>[]): string[] => {
       archive.open.clear();
       documents.forEach((one, i) => archive.open.set(String(i), documentOf(one)));
@@ -273,7 +273,7 @@ describe('governance invariants', () => {
     expect(look([{ proposal }, ...cast, ...listed])).to.deep.equal(['vote on the count of “proposal-1”']);
     expect(look([{ proposal }, ...cast, ...listed, ...votes])).to.deep.equal([]);
     expect(look([{ proposal }, ...cast.slice(1), ...listed])).to.deep.equal([]);
-    const appointment = { chain, operator, teller: validator, boot: 1, version: 1, signature: '' };
+    const appointment = { chain, operator, validator, boot: 1, version: 1, signature: '' };
     expect(look([{ appointment }])).to.deep.equal(['vote on a validator appointment']);
     // A removed validator must not vote.
     world.settlements.knowsOfRemoval = (machine) => machine === world.machines[0];
@@ -360,7 +360,7 @@ describe('governance invariants', () => {
       name: '',
       value: null,
       subject,
-      teller: subject,
+      validator: subject,
     }));
     // Each operator ranks itself first, except the last, which prefers operator 0.
     const ballots = operators.map((operator, i) => ({

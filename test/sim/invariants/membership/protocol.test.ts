@@ -29,7 +29,7 @@ describe('reconnection-attempts', () => {
     expect([violatedBy(FRANCE_COMPUTE), violatedBy(FRANCE_COMPUTE, US_FRONT)]).to.deep.equal([1, 0]);
     const { table } = node.membership!;
     const certificate = table.certificateAt(0);
-    table.add(world.identities.rank(US_FRONT), { ...table.saidAt(1), peer: US_FRONT, certificate });
+    table.add(world.identities.rank(US_FRONT), { ...table.memberAt(1), peer: US_FRONT, certificate });
     expect(violatedBy(FRANCE_COMPUTE)).to.equal(0);
     table.setState(table.find(US_FRONT), world.identities.rank(US_FRONT), 1, DEAD);
     expect([violatedBy(FRANCE_COMPUTE), violatedBy(FRANCE_COMPUTE, US_FRONT)]).to.deep.equal([1, 0]);

@@ -96,7 +96,7 @@ describe('conformance testers', function () {
     world.run(20 * SECOND_US);
     const { membership, pure } = world.machines[0]!.node;
     const peer = testersOf(world).testNodes[0]!;
-    membership!.table.add(pure.rank(peer), { ...membership!.table.saidAt(0), peer });
+    membership!.table.add(pure.rank(peer), { ...membership!.table.memberAt(0), peer });
     world.run(22 * SECOND_US);
     const known = [{ peer, address: '' }];
     world.machines[0]!.disk.records.set('membership', recordOf({ membership: { incarnation: 0, known } }));
@@ -161,7 +161,7 @@ describe('conformance testers', function () {
       [kinds.RUN, { ...want, pods: [{ owner: operator, number: 1, plan: '', permission: null }] }],
       [kinds.RUN, { ...want, priority: LIFELINE }],
       [kinds.CROSS, { want: exam.want(MODEL, [EMPTY_REGION, 'eu']), path: [], waitUs: null }],
-      [kinds.POD_DELETE, { ...about(kinds.POD_DELETE, user), circle: [wire.node.peer] }],
+      [kinds.POD_DELETE, { ...about(kinds.POD_DELETE, user), knownHosts: [wire.node.peer] }],
       [kinds.CHUNK_WANTED, { id: '', page: 0, place: 1 }],
       ...[...kinds.POD_REQUESTS, kinds.POD_KEY, kinds.AGENT].map((kind): [number, object] => [
         kind,

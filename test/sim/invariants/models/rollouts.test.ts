@@ -64,7 +64,7 @@ describe('rollout invariants', () => {
   it('model-chunk-serving expects no copy from a node whose attestations are void', () => {
     const { world, machine, one, say } = setScene(new ChunkServingCheck(new Lineage()));
     Object.assign(world, { boards: {} });
-    machine.node.presence.toldUntilUs = 0;
+    machine.node.presence.reportedUntilUs = 0;
     expect(say(kinds.HOLDER, { id: one, isWhole: false })).to.match(/^wrongly denies/);
     machine.node.config = { ...machine.node.config, attestations: [] };
     expect(say(kinds.HOLDER, { id: one, isWhole: false })).to.equal('');

@@ -45,7 +45,7 @@ function setPod() {
   const key = `pod/${pod.id}`;
   const recordsOf = (host: number) => world.machines[host].disk.records;
   const copy = recordsOf(1).get(key)!.pod!.copy as PodCopy;
-  const policies = recordsOf(1).get(`pod-law/${pod.id}`)!.podLaw as PodMetadata;
+  const policies = recordsOf(1).get(`pod-law/${pod.id}`)!.podMetadata as PodMetadata;
   const last = copy.versions[0];
   const put = (host: number, changed: Partial<PodCopy>): void =>
     recordsOf(host).set(key, recordOf({ pod: { pod: pod.id, copy: { ...copy, ...changed } as never } }));
@@ -84,7 +84,7 @@ describe('local invariants of pod hosts', () => {
     );
     const rule = (changed: object) => ({
       key: `pod-law/${pod.id}`,
-      record: recordOf({ podLaw: { ...policies, ...changed } as never }),
+      record: recordOf({ podMetadata: { ...policies, ...changed } as never }),
     });
     expect(judge([rule({})])).to.equal('');
     expect(judge([rule({ policy: null })])).to.match(/loses metadata: the newest policy/);
@@ -180,8 +180,8 @@ describe('local invariants of pod hosts', () => {
         policy: { ...policy!.terms.policy, retention: { maxDays: null, legalHold } },
       };
       const metadata = { ...policies, policy: { ...policy!, terms } } as PodMetadata;
-      recordsOf(1).set(`pod-law/${pod.id}`, recordOf({ podLaw: metadata }));
-      world.machines[1].node.pods!.entries.get(pod.id)!.law = metadata;
+      recordsOf(1).set(`pod-law/${pod.id}`, recordOf({ podMetadata: metadata }));
+      world.machines[1].node.pods!.entries.get(pod.id)!.metadata = metadata;
       const invariant = new RecordMergeCheck(new Lineage());
       const record = recordOf({ pod: { pod: pod.id, copy: { ...copy, versions: [next] } as never } });
       invariant.onSent(world, store(1, [{ key, record }]));
@@ -202,7 +202,7 @@ describe('local invariants of pod hosts', () => {
       const offer = say(kind, 1, 2, body);
       invariant.onSent(world, offer);
       invariant.onHandled(world, offer);
-      const kept = { pod: pod.id, revision: 1, keeping: 0, keys: [], law: null };
+      const kept = { pod: pod.id, revision: 1, keeping: 0, keys: [], metadata: null };
       invariant.onSent(world, say(POD_KEPT, 2, 1, kept, { origin: 1 }));
     };
     keep(POD_COPY);
@@ -214,8 +214,8 @@ describe('local invariants of pod hosts', () => {
     expect(invariant.violated).to.equal(2);
     expect(reported(invariant)).to.match(/host-2 acknowledges a replica, but its disk lacks the write pod-/);
     const confirm = (isDeleted = false): void => {
-      invariant.onHandled(world, say(POD_METADATA, 1, 2, { law: policies, seq: 1 }));
-      const body = { pod: pod.id, version: 1, isDeleted, seq: 1, inUseUs: 0, circle: [] };
+      invariant.onHandled(world, say(POD_METADATA, 1, 2, { metadata: policies, seq: 1 }));
+      const body = { pod: pod.id, version: 1, isDeleted, seq: 1, inUseUs: 0, knownHosts: [] };
       invariant.onSent(world, say(POD_METADATA_STORED, 2, 1, body, { origin: 1 }));
     };
     confirm();
@@ -257,11 +257,8 @@ describe('local invariants of pod hosts', () => {
     const before = invariant.violated;
     const consent = (withdrawals: object[]): number => {
       const consentLog = { matters: [], patterns: [], withdrawals, all: null };
-      invariant.onHandled(world, say(POD_CONSENT, FRONT, 1, { told: consentLog }));
-      invariant.onSent(
-        world,
-        say(POD_CONSENTED, 1, FRONT, { pod: pod.id, book: consentLog }, { origin: FRONT }),
-      );
+      invariant.onHandled(world, say(POD_CONSENT, FRONT, 1, { submitted: consentLog }));
+      invariant.onSent(world, say(POD_CONSENTED, 1, FRONT, { pod: pod.id, consentLog }, { origin: FRONT }));
       return invariant.violated - before;
     };
     expect(consent([]), 'a query changes nothing').to.equal(0);
@@ -323,22 +320,24 @@ describe('local invariants of pod hosts', () => {
     put(1, { receipts: [receipt] as never });
     expect(read({ versions: [] }, 9)).to.match(/with versions missing/);
     const withdrawals = [{ target: 'everything', wallUs: 1, signature: '' }];
-    const consentLog = { ...policies.book, withdrawals };
-    recordsOf(1).set(`pod-law/${pod.id}`, recordOf({ podLaw: { ...policies, book: consentLog } as never }));
+    const consentLog = { ...policies.consentLog, withdrawals };
+    recordsOf(1).set(`pod-law/${pod.id}`, recordOf({ podMetadata: { ...policies, consentLog } as never }));
     const log = (changed: object): string => {
       const invariant = new ReadResultsCheck(new Lineage());
-      const body = { pod: pod.id, book: consentLog, receipts: [receipt], taken: copy.taken, ...changed };
+      const body = { pod: pod.id, consentLog, receipts: [receipt], taken: copy.taken, ...changed };
       invariant.onSent(world, say(POD_CONSENTED, 1, FRONT, body, { origin: pod.owner }));
       return reported(invariant);
     };
     expect(log({})).to.equal('');
     expect(log({ receipts: [] })).to.match(/does not report every known use/);
-    expect(log({ book: policies.book })).to.match(/does not tell the owner about a withdrawal/);
+    expect(log({ consentLog: policies.consentLog })).to.match(/does not tell the owner about a withdrawal/);
     pod.deletedUs = world.nowUs;
-    expect(log({ book: policies.book }), 'the host is unaware of the deletion').to.match(/a withdrawal/);
+    expect(log({ consentLog: policies.consentLog }), 'the host is unaware of the deletion').to.match(
+      /a withdrawal/,
+    );
     const deletion = { owner: pod.owner, number: pod.number, signature: '' };
-    Object.assign(world.machines[1].node.pods!.entries.get(pod.id)!, { law: { ...policies, deletion } });
-    expect(log({ book: policies.book }), 'its disk has no room for the deletion').to.equal('');
+    Object.assign(world.machines[1].node.pods!.entries.get(pod.id)!, { metadata: { ...policies, deletion } });
+    expect(log({ consentLog: policies.consentLog }), 'its disk has no room for the deletion').to.equal('');
   });
 
   it('leases-held detects data sent without a lease, beyond its end or under a superseded policy', () => {
@@ -352,7 +351,7 @@ describe('local invariants of pod hosts', () => {
     expect(give(2 ** 50), 'its owner waits for it').to.equal(0);
     expect(give()).to.equal(1);
     for (const other of [2, 3]) {
-      invariant.onSent(world, say(LEASE, 1, other, { wantsLaws: true }));
+      invariant.onSent(world, say(LEASE, 1, other, { wantsMetadata: true }));
       invariant.onHandled(world, say(LEASED, other, 1, { isComplete: true }, { origin: 1 }));
     }
     expect(give(), 'three of four hosts are a majority').to.equal(1);
@@ -383,13 +382,13 @@ describe('local invariants of pod hosts', () => {
     const { world, say } = setPod();
     const invariant = new PolicyLeaseCheck(new Lineage());
     const grant = (): string => {
-      invariant.onSent(world, say(LEASED, 1, 2, { isComplete: true, seen: 2 ** 30, laws: [] }));
+      invariant.onSent(world, say(LEASED, 1, 2, { isComplete: true, seen: 2 ** 30, metadata: [] }));
       return reported(invariant);
     };
     expect(grant()).to.equal('');
     world.machines[1].loseDisk(world.nowUs, 'wipe');
     expect(grant()).to.match(/^france\/host-1 grants a lease after a disk loss/);
-    invariant.onHandled(world, say(LEASED, 2, 1, { isComplete: true, laws: [] }));
+    invariant.onHandled(world, say(LEASED, 2, 1, { isComplete: true, metadata: [] }));
     grant();
     expect(invariant.violated).to.equal(1);
   });
@@ -402,7 +401,7 @@ describe('local invariants of pod hosts', () => {
     for (const host of others) world.operators.leave(host);
     world.nowUs += 1_000_000;
     world.operators.join(others[0]);
-    invariant.onSent(world, say(LEASED, 1, 2, { isComplete: true, seen: 2 ** 30, laws: [] }));
+    invariant.onSent(world, say(LEASED, 1, 2, { isComplete: true, seen: 2 ** 30, metadata: [] }));
     expect(reported(invariant)).to.equal('');
   });
 
@@ -410,7 +409,7 @@ describe('local invariants of pod hosts', () => {
     const { world, say } = setPod();
     const grant = (): string => {
       const invariant = new PolicyLeaseCheck(new Lineage());
-      invariant.onSent(world, say(LEASED, 1, 2, { isComplete: true, seen: 2 ** 30, laws: [] }));
+      invariant.onSent(world, say(LEASED, 1, 2, { isComplete: true, seen: 2 ** 30, metadata: [] }));
       return reported(invariant);
     };
     world.machines[1].loseDisk(world.nowUs, 'wipe');
@@ -421,7 +420,7 @@ describe('local invariants of pod hosts', () => {
 
   it('leases-held accepts half of the hosts as a quorum only if it includes the first-ranked host', () => {
     const { world, policies, say } = setPod();
-    const { circle: knownHosts } = world.machines[1].node.pods!;
+    const { knownHosts } = world.machines[1].node.pods!;
     const [first] = [...knownHosts].sort(
       (left, right) => world.identities.rank(left) - world.identities.rank(right),
     );
@@ -430,7 +429,7 @@ describe('local invariants of pod hosts', () => {
       for (const other of knownHosts) {
         if (host === other) continue;
         const invariant = new PolicyLeaseCheck(new Lineage());
-        invariant.onSent(world, say(LEASE, host, other, { wantsLaws: true }));
+        invariant.onSent(world, say(LEASE, host, other, { wantsMetadata: true }));
         invariant.onHandled(world, say(LEASED, other, host, { isComplete: true }, { origin: host }));
         invariant.onSent(world, say(POD_COPY, host, other, { policy: policies.policy, byWallUs: 0 }));
         expect(invariant.violated, `${host} and ${other}`).to.equal([host, other].includes(first) ? 0 : 1);
@@ -441,7 +440,7 @@ describe('local invariants of pod hosts', () => {
     const { world, pod, say } = setPod();
     const invariant = new PolicyLeaseCheck(new Lineage());
     const { pods, bootCount } = world.machines[1].node;
-    const ask = (): void => invariant.onSent(world, say(LEASE, 1, 2, { wantsLaws: true }));
+    const ask = (): void => invariant.onSent(world, say(LEASE, 1, 2, { wantsMetadata: true }));
     ask();
     invariant.onHandled(world, say(LEASED, 2, 1, { isComplete: true }, { origin: 1 }));
     const peerHost = pods!.peerHosts.get(2)!;
@@ -453,8 +452,8 @@ describe('local invariants of pod hosts', () => {
     expect(reported(invariant)).to.match(/times a lease from later than its request/);
     const grant = (metadata: object[]): number => {
       const before = invariant.violated;
-      invariant.onHandled(world, say(LEASE, 2, 1, { wantsLaws: true, boot: bootCount, seen: 0 }));
-      const body = { isComplete: true, seen: pods!.lawSeq, laws: metadata };
+      invariant.onHandled(world, say(LEASE, 2, 1, { wantsMetadata: true, boot: bootCount, seen: 0 }));
+      const body = { isComplete: true, seen: pods!.metadataSeq, metadata };
       invariant.onSent(world, say(LEASED, 1, 2, body, { origin: 2 }));
       return invariant.violated - before;
     };
@@ -463,9 +462,12 @@ describe('local invariants of pod hosts', () => {
     expect(all).to.deep.include({ pod: pod.id });
     // An unanswered request from a previous boot has the same number as a new one that asks for no policies.
     const before = invariant.violated;
-    const body = { isComplete: true, seen: pods!.lawSeq, laws: [] };
-    invariant.onHandled(world, say(LEASE, 2, 1, { wantsLaws: true, boot: bootCount, seen: 0 }));
-    invariant.onHandled(world, say(LEASE, 2, 1, { wantsLaws: false, boot: 0, seen: 0 }, { originBoot: 2 }));
+    const body = { isComplete: true, seen: pods!.metadataSeq, metadata: [] };
+    invariant.onHandled(world, say(LEASE, 2, 1, { wantsMetadata: true, boot: bootCount, seen: 0 }));
+    invariant.onHandled(
+      world,
+      say(LEASE, 2, 1, { wantsMetadata: false, boot: 0, seen: 0 }, { originBoot: 2 }),
+    );
     invariant.onSent(world, say(LEASED, 1, 2, body, { origin: 2, originBoot: 2 }));
     expect(invariant.violated).to.equal(before);
   });

@@ -35,17 +35,16 @@ describe('invariants for pod owners', () => {
     const matters = [{ proposal: rounds[0].proposal, understood: null, decided: null }];
     const tell = (who: number, reported: object): number => {
       const invariant = new UsagePrivacyCheck(new Lineage());
-      const body = { pod: pod.id, receipts: [], taken: [], book: EMPTY_CONSENT_LOG, ...reported };
+      const body = { pod: pod.id, receipts: [], taken: [], consentLog: EMPTY_CONSENT_LOG, ...reported };
       invariant.onSent(world, say(POD_CONSENTED, who, body));
       return invariant.violated;
     };
     const receipts = [{}];
     const consentLog = { ...EMPTY_CONSENT_LOG, matters };
-    expect([
-      tell(pod.owner, { receipts, book: consentLog }),
-      tell(other.owner, { book: consentLog }),
-    ]).to.deep.equal([0, 0]);
-    expect([tell(other.owner, { receipts }), tell(third.owner, { book: consentLog })]).to.deep.equal([1, 1]);
+    expect([tell(pod.owner, { receipts, consentLog }), tell(other.owner, { consentLog })]).to.deep.equal([
+      0, 0,
+    ]);
+    expect([tell(other.owner, { receipts }), tell(third.owner, { consentLog })]).to.deep.equal([1, 1]);
     const show = (who: number, used: object): number => {
       const invariant = new UsagePrivacyCheck(new Lineage());
       const copy = { versions: [], receipts: [], taken: [], spent: [], ...used };
@@ -135,7 +134,7 @@ describe('invariants for pod owners', () => {
     pod.policies.push({ document: moved, askedUs: 0, inForceUs: Infinity });
     const { records } = world.machines[HOST].disk;
     const record = records.under('pod-law', pod.id)!;
-    records.set(`pod-law/${pod.id}`, { ...record, podLaw: { ...record.podLaw!, policy: moved } });
+    records.set(`pod-law/${pod.id}`, { ...record, podMetadata: { ...record.podMetadata!, policy: moved } });
     const silent = new DataResidencyCheck(lineage);
     const reported = new DataResidencyCheck(lineage);
     reported.onNoted(world, say(NOTED, HOST, { model: pod.id }));
@@ -159,7 +158,7 @@ describe('invariants for pod owners', () => {
       const others = podHostsOf(world, 0).slice(1);
       for (const host of others.slice(0, knowing)) {
         const podMetadata = { ...policiesOn(host, pod.id)!, policy: moved };
-        host.disk.records.set(`pod-law/${pod.id}`, recordOf({ podLaw: podMetadata }));
+        host.disk.records.set(`pod-law/${pod.id}`, recordOf({ podMetadata }));
       }
       for (const host of [world.machines[HOST], ...others].slice(0, wiped))
         Object.defineProperty(host, 'diskLostUs', { value: world.nowUs });
@@ -203,7 +202,7 @@ describe('invariants for pod owners', () => {
       const terms = { ...document.terms, policy, sinceWallUs: WALL_EPOCH_US + world.nowUs - DAY_US };
       Object.assign(document, { terms });
       for (const { disk } of world.machines) {
-        const metadata = disk.records.get(`pod-law/${pod.id}`)?.podLaw;
+        const metadata = disk.records.get(`pod-law/${pod.id}`)?.podMetadata;
         if ((metadata ?? null) !== null) Object.assign(metadata!, { policy: document });
       }
       const invariant = new PodRetentionCheck(new Lineage());

@@ -120,10 +120,10 @@ describe('pod invariants in a healthy cluster', () => {
       const invariant = new DeletionProtocolCheck(new Lineage());
       invariant.onSent(
         world,
-        say(STORE, 1, DISK, { writes: [{ key: 'pods', record: { circle: { hosts } } }] }),
+        say(STORE, 1, DISK, { writes: [{ key: 'pods', record: { knownHosts: { hosts } } }] }),
       );
       invariant.onHandled(world, say(POD_DELETE, pod.owner, FRONT, {}));
-      invariant.onSent(world, say(POD_DELETE, FRONT, 1, { circle: hosts }));
+      invariant.onSent(world, say(POD_DELETE, FRONT, 1, { knownHosts: hosts }));
       return reported(invariant);
     };
     expect(judge([...HOSTS, ABROAD])).to.equal('');

@@ -18,7 +18,7 @@ describe('the invariant pod-limits', () => {
     const refused = world.podOwners.pods.find(({ id }) => policiesOn(host, id) === null)!;
     const invariant = new PodLimitsCheck(new Lineage());
     for (const pod of [stored.id, refused.id]) {
-      const record = recordOf({ podLaw: { ...policiesOn(host, stored.id)!, pod } });
+      const record = recordOf({ podMetadata: { ...policiesOn(host, stored.id)!, pod } });
       invariant.onSent(world, testEnvelope({ kind: STORE, from: 1, body: { writes: [{ record }] } }));
     }
     for (const { owner, requests } of [refused, stored]) {

@@ -214,7 +214,7 @@ describe('pod invariants', () => {
     const isSeenAfterDeletion = (): boolean => {
       const { violated } = invariant;
       invariant.onHandled(world, testEnvelope({ from: FRONT, to: HOST_1, body: { deletion } }));
-      world.machines[HOST_1].disk.records.set(`pod-law/${pod.id}`, { podLaw: { deletion } } as never);
+      world.machines[HOST_1].disk.records.set(`pod-law/${pod.id}`, { podMetadata: { deletion } } as never);
       invariant.onTick(world);
       return invariant.violated > violated;
     };
@@ -309,16 +309,16 @@ describe('pod invariants', () => {
     flow.withdrawAskedUs = world.nowUs - 30e6;
     const known = new PodConsentRequiredCheck(lineage);
     known.onTick(world);
-    const metadata = { book: { withdrawals: [{ target: 'another' }] } };
+    const metadata = { consentLog: { withdrawals: [{ target: 'another' }] } };
     for (const { disk, spec } of world.machines)
       if (spec.types.includes('pod-host'))
-        disk.records.set(`pod-law/${pod.id}`, { podLaw: metadata } as never);
+        disk.records.set(`pod-law/${pod.id}`, { podMetadata: metadata } as never);
     known.onTick(world);
     expect(give(round.proposal, known)).to.equal('');
     world.nowUs += 7e6;
     expect(give(round.proposal, known)).to.match(/most pod hosts know that consent was withdrawn/);
     flow.withdrawn = ['the withdrawal is on its disk'];
-    Object.assign(metadata.book.withdrawals[0], { target: 'the withdrawal is on its disk' });
+    Object.assign(metadata.consentLog.withdrawals[0], { target: 'the withdrawal is on its disk' });
     expect(give()).to.match(/host-1 serves it although the withdrawal is on its disk/);
     flow.withdrawnUs = world.nowUs - 1;
     expect(give()).to.match(/its owner was told that consent is withdrawn/);

@@ -67,7 +67,7 @@ describe('invariants for jobs that use pods', () => {
     const withdraw = (target: string): number => {
       invariant.onHandled(
         world,
-        say(kinds.POD_CONSENT, 0, 2, { told: { withdrawals: [{ target }], matters: [] } }),
+        say(kinds.POD_CONSENT, 0, 2, { submitted: { withdrawals: [{ target }], matters: [] } }),
       );
       invariant.onSent(world, say(kinds.POD_CONSENTED, 2, 0, { pod: pod.id }));
       return invariant.violated;

@@ -246,7 +246,7 @@ describe('content invariants', () => {
       run({ ...want, prompt: { ...want.prompt, hash: 'unheard-of' } });
       run({ ...want, copy: want.prompt });
       run({ ...want, model: `b, of ${want.prompt.hash}` });
-      const note = { note: 0, model: want.prompt.hash, chosen: 0, stage: 0, code: 0, struck: [], why: '' };
+      const note = { note: 0, model: want.prompt.hash, chosen: 0, stage: 0, code: 0, rejected: [], why: '' };
       invariant.onNoted(world, sent(unrestricted, { kind: NOTED, from: US_FRONT, body: note }));
       expect(invariant.violated).to.equal(4);
     });

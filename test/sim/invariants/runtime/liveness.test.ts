@@ -188,7 +188,7 @@ const CASES: readonly (readonly [new (lineage: Lineage) => Invariant, Lie, RegEx
   ],
   [
     LevelAssignmentCheck,
-    holding(SECOND, (node) => node.index?.book?.earned.get(NEWCOMER), { level: 1 }),
+    holding(SECOND, (node) => node.index?.trustLog?.earned.get(NEWCOMER), { level: 1 }),
     /it has earned 2/,
   ],
   [LevelAssignmentCheck, unsent(kinds.LEVEL), /does not renew the trust level/],
@@ -239,7 +239,7 @@ describe('liveness invariants', () => {
 
   it('the recovery check reports an index node that lacks testimony held by a voucher or its peer', () => {
     expect(missingTestimony(world, world.machines)).to.deep.equal([]);
-    world.machines[FRONT].node.index!.book = null;
+    world.machines[FRONT].node.index!.trustLog = null;
     expect(missingTestimony(world, world.machines)).to.deep.equal([
       'france/front lacks the latest vouches or audits from france/compute',
       'france/front lacks the vouches of france/compute, which france/second has',

@@ -136,7 +136,7 @@ describe('simulated voters', () => {
   it('appoint another validator after theirs crashes, and still decide', () => {
     const crash = 'faults: [{ at: 15s, crash: france/node-2 }]';
     const world = run(scenario(RETRIES, crash));
-    expect(archivesOf(world)[0]!.chain.rules.seats.map(({ teller: validator }) => validator)).to.include(3);
+    expect(archivesOf(world)[0]!.chain.rules.seats.map(({ validator }) => validator)).to.include(3);
     expect(world.machines[0]!.node.config.parameters.retries).to.equal(5);
   });
 
@@ -159,7 +159,7 @@ describe('simulated voters', () => {
   it('rotate their validator periodically if configured to', () => {
     const world = run(scenario(`people: [{ operators: 2, moves: 1min }], ${RETRIES}`));
     const validators = archivesOf(world)[0]!.decisions.flatMap(({ entry }) =>
-      entry.appointments.map(({ teller: validator }) => world.identities.names[validator]),
+      entry.appointments.map(({ validator }) => world.identities.names[validator]),
     );
     expect(validators).to.deep.equal(['france/node-4', 'france/node-2', 'france/node-4']);
     expect(retriesOf(world)).to.deep.equal([5]);
