@@ -1,5 +1,5 @@
 /** Formats proposals, votes and decisions for the terminal. */
-import { HOUR_US, MINUTE_US, SECOND_US } from '../../core/kernel/time.ts';
+import { HOUR_US, MINUTE_US, SECOND_US, NEVER_US } from '../../core/kernel/time.ts';
 import { openDocumentsOf } from '../../core/governance/log/archive.ts';
 import { scheduleOf, trackOf, quorumOfChain, type Chain } from '../../core/governance/log/chain.ts';
 import { type Change, CHANGES } from '../../core/governance/documents/changes.ts';
@@ -16,7 +16,6 @@ import {
 } from '../../core/governance/documents/documents.ts';
 import { nameOf } from '../../core/governance/documents/hashes.ts';
 import type { Track } from '../../core/governance/documents/tracks.ts';
-import { NEVER_US } from '../../core/kernel/time.ts';
 import { describeChange, describeDuration, formatNumber } from '../../live/client/change-text.ts';
 import type { DecidedStep, DecisionLog } from '../../live/client/decision-log.ts';
 import { descendantsOf } from '../../live/client/fork-branches.ts';

@@ -14,7 +14,7 @@ import { openDocumentsOf } from '../../core/governance/log/archive.ts';
 import { rulesAt } from '../../core/governance/rules/rules.ts';
 import { NEVER_US } from '../../core/kernel/time.ts';
 import { describeChange } from '../../live/client/change-text.ts';
-import { type DecisionLog } from '../../live/client/decision-log.ts';
+import type { DecisionLog } from '../../live/client/decision-log.ts';
 import { isoTime } from '../terminal/json.ts';
 import { isContinuation } from '../../core/governance/log/continuation.ts';
 import { dateOf } from '../../core/governance/log/decisions.ts';

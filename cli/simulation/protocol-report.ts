@@ -1,6 +1,6 @@
 import type { Delays } from '../../sim/checks/detector-accuracy.ts';
 import type { Summary } from '../../sim/record/summary.ts';
-import { type Say } from '../terminal/lines.ts';
+import type { Say } from '../terminal/lines.ts';
 import { formatNumber } from '../../formats/quantity-text.ts';
 
 /** Prints the counters that `run --verbose` adds. */

@@ -33,8 +33,9 @@ import {
   AGENT_STOPPED,
   MAX_LISTED_AGENTS,
   type AgentRecord,
+  FIRST_ATTEMPT,
+  isStep,
 } from '../schema/agent-plan.ts';
-import { FIRST_ATTEMPT, isStep } from '../schema/agent-plan.ts';
 import { agentKey, findPlanError, podsOfStep } from '../consent/agent-proposal.ts';
 import {
   agentOfRecord,

@@ -1,6 +1,6 @@
 /** Finds the changes that a document would undo, because they were made while it waited for signatures. */
 import { recordsOf, tariffsOf } from '../economy/ledger/accounts.ts';
-import { type Spending, type LedgerDocument } from '../economy/ledger/documents.ts';
+import type { Spending, LedgerDocument } from '../economy/ledger/documents.ts';
 import { nameOf } from '../economy/ledger/names.ts';
 import { needsVote } from '../economy/ledger/records.ts';
 import { findCancelledTariff, findChangedBasis, findTermsError } from '../economy/ledger/validation.ts';

@@ -24,7 +24,7 @@ import {
   vouchedIn,
   type StandingLog,
 } from '../trust/standing-log.ts';
-import { type Testimony, type TestimonySum } from '../schema/standing-documents.ts';
+import type { Testimony, TestimonySum } from '../schema/standing-documents.ts';
 import { hashAudit, hashVouch } from '../trust/standing-hashes.ts';
 import { indexNodesOf, isIndexNode, announcementTargets } from '../membership/members.ts';
 import { otherIndexNodes } from './registry.ts';

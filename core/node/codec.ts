@@ -1,5 +1,5 @@
 import { DocumentEncoder, Decoder, numberOf, renumber, sizeOfValue } from '../kernel/document-codec.ts';
-import { type Ids } from '../kernel/peers.ts';
+import type { Ids } from '../kernel/peers.ts';
 import { measureVarint, type Refusal } from '../kernel/bytes.ts';
 import { Envelope, type AnyEnvelope } from '../kernel/envelope.ts';
 import { typeOfKind, isKnownType } from '../schema/kinds.ts';

@@ -6,7 +6,7 @@ import type { Node } from '../base/node.ts';
 import { integer, peer, record, upTo } from '../kernel/shape.ts';
 import { isAttestor } from './authority.ts';
 import { attestationsInForce, trustCeilingOf } from './ruled-levels.ts';
-import { type NodeConfig } from '../schema/config.ts';
+import type { NodeConfig } from '../schema/config.ts';
 
 /** Trust levels (R8.1-1). The default is experimental. */
 export const EXPERIMENTAL = 1;

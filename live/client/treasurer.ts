@@ -1,11 +1,11 @@
 /** Signs an operator's ledger documents locally and submits them to a node, which distributes them. */
 import { takesOneSignature } from '../../core/economy/ledger/validation.ts';
 import { LEDGER_SUBMIT, LEDGER_SUBMITTED } from '../../core/economy/ledger.ts';
-import {
-  type LedgerDocument,
-  type EntryKind,
-  type EntryTerms,
-  type LedgerEntry,
+import type {
+  LedgerDocument,
+  EntryKind,
+  EntryTerms,
+  LedgerEntry,
 } from '../../core/economy/ledger/documents.ts';
 import type { MemoKind } from '../../core/economy/ledger/memos.ts';
 import type { Peer } from '../../core/kernel/peers.ts';

@@ -10,13 +10,13 @@ import {
   type ModelDescription,
   type Provider,
 } from '../inference/model.ts';
-import { InvalidRequest } from '../inference/task.ts';
-import type {
-  Backend,
-  FinishReason,
-  InferenceJob,
-  InferenceResult,
-  TokenLogprob,
+import {
+  InvalidRequest,
+  type Backend,
+  type FinishReason,
+  type InferenceJob,
+  type InferenceResult,
+  type TokenLogprob,
 } from '../inference/task.ts';
 import type { WorkerReply, WorkerRequest } from './accelerator-worker.ts';
 

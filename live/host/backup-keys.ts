@@ -11,8 +11,16 @@ import { basename, dirname, join } from 'node:path';
 import { buffer } from 'node:stream/consumers';
 import { writeDurably } from '../base/durable-file.ts';
 import { withLock } from '../base/lock.ts';
-import { BackupError, decrypt, encrypt, messageOf, SUMMARY } from './backup-format.ts';
-import type { BackupSummary, Condition, ReadOptions } from './backup-format.ts';
+import {
+  BackupError,
+  decrypt,
+  encrypt,
+  messageOf,
+  SUMMARY,
+  type BackupSummary,
+  type Condition,
+  type ReadOptions,
+} from './backup-format.ts';
 import { streamFile } from './backup-input.ts';
 
 /** After the summary, each message is one of these types, a pod's id and the entry's data. */

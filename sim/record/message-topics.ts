@@ -1,7 +1,13 @@
 /** Determines which request, deletion or proposal a message concerns, and summarises its content. */
 import { splitKeepAlive } from '../../core/base/keep-alives.ts';
-import type { GovernanceDocument, Entry, Proposal } from '../../core/governance/documents/documents.ts';
-import { NO, OUTCOMES, YES } from '../../core/governance/documents/documents.ts';
+import {
+  type GovernanceDocument,
+  type Entry,
+  type Proposal,
+  NO,
+  OUTCOMES,
+  YES,
+} from '../../core/governance/documents/documents.ts';
 import { GOVERNANCE_GOSSIP } from '../../core/governance/gossip.ts';
 import { nameOf } from '../../core/governance/documents/hashes.ts';
 import { GOVERNANCE_SUBMIT } from '../../core/governance/governance.ts';

@@ -32,16 +32,19 @@ export class Pilot implements Shell {
     return node;
   }
 
-  async found(node: PilotNode, cluster: string): Promise<void> {
+  /** `options` are further options of `cluster found`. */
+  async found(node: PilotNode, cluster: string, options = ''): Promise<void> {
     await node.release.must('cluster key operator', this);
-    await node.release.must(`cluster found ${node.name} --name ${cluster} --region eu --key operator`, this);
+    await node.release.must(
+      `cluster found ${node.name} --name ${cluster} --region eu --key operator ${options}`,
+      this,
+    );
     await this.start(node);
   }
 
   async admit(node: PilotNode, member: PilotNode): Promise<void> {
     const { out: invitation } = await member.release.must(`cluster invite ${member.name}`, this);
     const { output } = await node.release.must(`node join ${node.name} "${invitation.trim()}"`, this);
-    // Signing with the new node's release makes one release's command line talk to the other's gateway.
     const sign = `cluster sign --approve ${/fingerprint is ([\w-]+)/.exec(output)![1]} --trust verified`;
     await eventually('the admission', () => node.release.must(sign, this.at(member)));
     await this.start(node);

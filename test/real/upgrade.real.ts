@@ -1,7 +1,11 @@
-/** Nodes before the previous release are refused. Both ways out that `node status` names must work. */
+/** A pilot upgrades by stopping its nodes and starting them on this release. Nodes of two protocols refuse each other (R5.2-6). */
+import { writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { expect } from 'chai';
 import { groupByCause } from '../../formats/problem-groups.ts';
 import type { NodeStatus } from '../../live/host/status.ts';
+import { UPGRADE_ADVICE } from '../../live/net/greeting.ts';
 import { IN_THE_EU, Pilot, type PilotNode } from '../compat/pilot.ts';
 import {
   CURRENT,
@@ -9,16 +13,21 @@ import {
   RELEASE_0_3,
   RELEASE_0_4,
   RELEASE_0_5,
+  RELEASE_0_6,
   type Release,
 } from '../compat/release.ts';
+import { BACK_UP, followGuide, UPGRADE } from '../compat/upgrade-guide.ts';
 import { eventually } from '../live/hosts.ts';
+import { describeLong } from '../support/long.ts';
 
 const HOST = '--region eu/fr --roles gateway,index,pod-host --pod-storage 100MB';
-const BRIDGE = '--region eu/fr --roles gateway,index,bridge';
-const WAYS_OUT = 'Upgrade through 0.5.0, or stop all nodes and upgrade them together.';
+const SERVER = '--region eu/fr --roles gateway,index,bridge,compute,pod-host --pod-storage 100MB';
+const SHORT_MONTHS =
+  '--set billingDayUs=10s --set billingMonthUs=20s --set debtDueUs=5s --set debtNoticeUs=1s';
+const modelOf = ({ name }: Pick<PilotNode, 'name'>): string => `${name}/ngrams-v1`;
 
-describe('nodes of releases before 0.5.0', function () {
-  this.timeout(300_000);
+describe('upgrading a pilot', function () {
+  this.timeout(400_000);
   let pilot: Pilot;
   beforeEach(() => (pilot = new Pilot()));
   afterEach(async function () {
@@ -26,25 +35,20 @@ describe('nodes of releases before 0.5.0', function () {
     await pilot.close();
   });
 
-  async function statusOf({ name, release }: Pick<PilotNode, 'name' | 'release'>): Promise<NodeStatus> {
+  async function statusOf({ name, release }: PilotNode): Promise<NodeStatus> {
     return JSON.parse((await release.run(`node status ${name} --json`, pilot)).out);
   }
 
-  async function upgrade(release: Release, ...nodes: PilotNode[]): Promise<void> {
-    for (const node of nodes) {
-      expect(await node.daemon!.stop()).to.equal(0);
-      node.release = release;
-    }
-    await Promise.all(nodes.map((node) => pilot.start(node)));
+  async function type(node: PilotNode, line: string): Promise<string> {
+    return (await eventually(line, () => node.release.must(line, pilot.at(node)))).out;
   }
 
-  async function expectRefusal(at: PilotNode, message: RegExp, remedy: string): Promise<void> {
-    await eventually(`the refusal at ${at.name}`, async () => {
-      const problems = (await statusOf(at)).problems.filter(({ area }) => area === 'release');
-      expect(problems).to.have.length(1);
-      expect(problems[0].message).to.match(message);
-      expect(problems[0].remedy).to.equal(remedy);
-    });
+  async function upgrade(...nodes: PilotNode[]): Promise<void> {
+    for (const node of nodes) {
+      expect(await node.daemon!.stop()).to.equal(0);
+      node.release = CURRENT;
+    }
+    await Promise.all(nodes.map((node) => pilot.start(node)));
   }
 
   async function expectNoProblem(at: PilotNode): Promise<void> {
@@ -56,23 +60,22 @@ describe('nodes of releases before 0.5.0', function () {
     });
   }
 
-  /** Starts two pod hosts. `addVersion` writes to an encrypted pod, and finds all its versions on both. */
-  async function startHosts(
-    release: Release,
-  ): Promise<{ nodes: PilotNode[]; addVersion: (text: string) => Promise<void> }> {
-    const nodes = [await pilot.init(release, 'paris', HOST), await pilot.init(release, 'lyon', HOST)];
+  /** Starts pod hosts. `addVersion` writes to an encrypted pod, and finds all its versions on every host. */
+  async function startHosts(release: Release, ...names: string[]) {
+    const nodes: PilotNode[] = [];
+    for (const name of names) nodes.push(await pilot.init(release, name, HOST));
     await pilot.found(nodes[0], 'europe');
-    await pilot.admit(nodes[1], nodes[0]);
+    for (const node of nodes.slice(1)) await pilot.admit(node, nodes[0]);
     await pilot.openAccount(release, nodes[0]);
-    const { pods } = await pilot.connect(release, nodes[0]);
-    const policy = pods.signPolicy(1, 1, 'eu/fr', { ...IN_THE_EU, encryptionRequired: true });
     const texts: string[] = [];
     async function addVersion(text: string): Promise<void> {
+      const { pods } = await pilot.connect(nodes[0].release, nodes[0]);
+      const policy = pods.signPolicy(1, 1, 'eu/fr', { ...IN_THE_EU, encryptionRequired: true }, 1);
       texts.push(text);
       await eventually('a write', () => pods.write(policy, Buffer.from(text), [], text));
-      await eventually('both replicas', async () => {
+      await eventually('all replicas', async () => {
         const hashes = (await pods.where(1)).map((replica) => replica.hashes);
-        expect(hashes).to.deep.equal([hashes[0], hashes[0]]);
+        expect(hashes).to.deep.equal(nodes.map(() => hashes[0]));
         const { versions } = await pods.read(1);
         expect(versions.map(({ bytes }) => Buffer.from(bytes).toString())).to.have.members(texts);
       });
@@ -81,86 +84,143 @@ describe('nodes of releases before 0.5.0', function () {
     return { nodes, addVersion };
   }
 
-  for (const release of [RELEASE_0_2, RELEASE_0_3, RELEASE_0_4])
-    it(`keep their pods when all are upgraded together from ${release.version}`, async () => {
-      const { nodes, addVersion } = await startHosts(release);
-      await upgrade(CURRENT, ...nodes);
-      await addVersion('after');
-      for (const node of nodes) await expectNoProblem(node);
+  /** Starts two clusters of one node of 0.6.0, each with a model that the other may use at the same price. */
+  async function startPeers(settings = ''): Promise<PilotNode[]> {
+    const nodes: PilotNode[] = [];
+    for (const name of ['paris', 'bonn']) {
+      const node = await pilot.init(RELEASE_0_6, name, `${SERVER} --model ${modelOf({ name })}=built-in`);
+      await pilot.found(node, name, settings);
+      await pilot.openAccount(RELEASE_0_6, node);
+      nodes.push(node);
+    }
+    const [paris, bonn] = nodes;
+    const invitation = (await type(bonn, 'cluster peer --invite')).trim();
+    const offer = await type(paris, `cluster peer "${invitation}" --import all --export all --price 100EUR`);
+    await type(bonn, `cluster sign --approve ${/Signed (\S+)\./.exec(offer)![1]}`);
+    return nodes;
+  }
+
+  const askAbroad = (from: PilotNode, to: PilotNode): Promise<string> =>
+    type(from, `ask river --model ${modelOf(to)} --region eu`);
+
+  for (const release of [RELEASE_0_2, RELEASE_0_3, RELEASE_0_4, RELEASE_0_5])
+    (release === RELEASE_0_5 ? describe : describeLong)(`from ${release.version}`, () => {
+      it('keeps the pods of two hosts', async () => {
+        const { nodes, addVersion } = await startHosts(release, 'paris', 'lyon');
+        await upgrade(...nodes);
+        await addVersion('after');
+        for (const node of nodes) await expectNoProblem(node);
+      });
     });
 
-  it('are refused in a cluster, until they run 0.5.0', async () => {
-    const { nodes, addVersion } = await startHosts(RELEASE_0_4);
-    const [paris, lyon] = nodes;
+  it('R5.2-6: keeps the peering, pods, lock, refund and open vote of 0.6.0, by the steps of the guide', async () => {
+    const [paris, bonn] = await startPeers();
+    writeFileSync(join(pilot.cwd, 'passphrase.txt'), 'a river runs through it');
+    writeFileSync(join(pilot.cwd, 'diary.txt'), 'Dear diary');
+    const user = (await type(paris, 'pod key')).trim();
+    const lou = (await type(paris, 'pod key --owner lou')).trim();
+    for (const line of [
+      'pod create diary --home eu/fr',
+      'pod write diary diary.txt',
+      `ledger pay ${user} 50EUR --reference first`,
+      `ledger refund ${user} 10EUR --yes`,
+      `ledger subscribe ${lou}`,
+      `ledger lock ${lou} --reason stolen`,
+      'charter charter.json --validator paris',
+      'charter charter.json --sign',
+      'propose Retries --set retries=5 --track emergency',
+    ])
+      await type(paris, line);
+    await askAbroad(paris, bonn);
+    const readLedger = async () => ({
+      entries: JSON.parse(await type(paris, 'ledger reverse --all --json')).entries.map(
+        ({ id, kind, description }: Record<string, unknown>) => ({ id, kind, description }),
+      ),
+      accounts: await type(paris, 'ledger accounts'),
+    });
+    const before = await readLedger();
+    expect(before.entries.map(({ kind }: { kind: string }) => kind)).to.include.members(['lock', 'refund']);
+
+    await followGuide(pilot, BACK_UP, paris, RELEASE_0_6);
+    await followGuide(pilot, UPGRADE, paris, CURRENT);
+    await eventually('the pause of the peering', async () => {
+      const remedies = (await statusOf(paris)).problems.map(({ remedy }) => remedy);
+      expect(remedies.join()).to.contain('The peering resumes once both clusters have upgraded.');
+    });
+    expect((await RELEASE_0_6.run('ledger accounts', pilot.at(paris))).output).to.match(/upgrade/i);
+    expect((await CURRENT.run('ledger accounts', pilot.at(bonn))).output).to.contain('older protocol');
+    await followGuide(pilot, BACK_UP, bonn, RELEASE_0_6);
+    await followGuide(pilot, UPGRADE, bonn, CURRENT);
+
+    expect(await readLedger()).to.deep.equal(before);
+    expect(await type(paris, 'pod read diary')).to.equal('Dear diary');
+    expect((await CURRENT.run('account --owner lou', pilot.at(paris))).output).to.contain('stolen');
+    await type(paris, `ledger unlock ${lou}`);
+    expect(await type(paris, 'account --owner lou')).not.to.contain('stolen');
+    await type(paris, 'vote Retries yes');
+    await eventually('the decision', async () =>
+      expect(await type(paris, 'decisions')).to.match(/passed +Retries/),
+    );
+    await askAbroad(paris, bonn);
+    await askAbroad(bonn, paris);
+  });
+
+  it('R5.2-6: erases and undoes nothing while one host still runs 0.6.0', async () => {
+    const { nodes, addVersion } = await startHosts(RELEASE_0_6, 'paris', 'lyon', 'nice');
+    const [paris, lyon, nice] = nodes;
+    writeFileSync(join(pilot.cwd, 'note.txt'), 'A note');
+    for (const line of ['pod create note --home eu/fr', 'pod write note note.txt']) await type(paris, line);
     await paris.daemon!.stop();
-    // Without another member, the node does not become ready.
-    paris.release = CURRENT;
-    paris.daemon = CURRENT.start('node start paris', pilot);
-    await expectRefusal(paris, /^europe\/lyon: release 0\.4\.0 is refused/, WAYS_OUT);
-    await expectRefusal(
-      lyon,
-      /upgrade the node that runs 0\.4\.0/,
-      'Upgrade the node with the older release.',
-    );
-    await eventually('the effects of the refusal', async () => {
+    await lyon.daemon!.stop();
+    await upgrade(paris, lyon);
+    await eventually('the refusal', async () => {
       const { problems, olderHosts } = await statusOf(paris);
-      expect(olderHosts).to.deep.equal(['europe/lyon']);
-      const causes = groupByCause(problems.filter(({ severity }) => severity === 'error'));
-      expect(causes.map(({ remedy }) => remedy)).to.deep.equal([WAYS_OUT]);
-      expect(causes[0].effects).to.have.length.above(1);
+      expect(olderHosts).to.deep.equal(['europe/nice']);
+      const causes = groupByCause(problems.filter(({ area }) => area !== 'disk'));
+      expect(causes.map(({ remedy }) => remedy)).to.deep.equal([UPGRADE_ADVICE]);
     });
-    await eventually('the new status of the old node', async () => {
-      const { problems, members } = await statusOf({ name: lyon.name, release: CURRENT });
-      expect(members.map(({ state }) => state)).to.deep.equal(['dead']);
-      expect(problems.find(({ area }) => area === 'release')?.remedy).to.equal(WAYS_OUT);
-      expect(JSON.stringify(problems)).not.to.include('removed');
-    });
+    const user = (await type(paris, 'pod key')).trim();
+    await type(paris, `ledger pay ${user} 77EUR --reference meanwhile`);
+    // The deletion takes effect, but cannot be certified without the third host.
+    await CURRENT.run('pod delete note', pilot.at(paris));
 
-    await upgrade(RELEASE_0_5, lyon);
+    await upgrade(nice);
     await addVersion('after');
-    await expectNoProblem(paris);
-  });
-
-  it('are refused by a running cluster, whose status lists them as older hosts', async () => {
-    const paris = await pilot.init(RELEASE_0_5, 'paris', HOST);
-    const lyon = await pilot.init(RELEASE_0_5, 'lyon', HOST);
-    const old = await pilot.init(RELEASE_0_4, 'old', HOST);
-    await pilot.found(paris, 'europe');
-    for (const node of [lyon, old]) await pilot.admit(node, paris);
-    await upgrade(CURRENT, paris);
-    await expectRefusal(paris, /^europe\/old: release 0\.4\.0 is refused/, WAYS_OUT);
-    await eventually('the older hosts', async () => {
-      expect((await statusOf(paris)).olderHosts).to.deep.equal(['europe/old']);
-    });
-    // The member that runs 0.5.0 reaches both, so after a while the path between them counts as missing.
-    await eventually('the missing path', async () => {
-      expect(JSON.stringify((await statusOf(lyon)).problems)).to.include('cannot reach each other');
-    });
-    expect(JSON.stringify((await statusOf(paris)).problems)).not.to.include('cannot reach each other');
-  });
-
-  it('are refused in a peering, until they are upgraded', async () => {
-    const paris = await pilot.init(CURRENT, 'paris', BRIDGE);
-    const lyon = await pilot.init(CURRENT, 'lyon', '--region eu/fr --roles index');
-    const old = await pilot.init(RELEASE_0_4, 'old', BRIDGE);
-    await pilot.found(paris, 'europe');
-    await pilot.admit(lyon, paris);
-    await pilot.found(old, 'lab');
-    const { out: invitation } = await RELEASE_0_4.must('cluster peer --invite', pilot.at(old));
-    const { output } = await CURRENT.must(
-      `cluster peer "${invitation.trim()}" --import all`,
-      pilot.at(paris),
+    await eventually('the payment', async () =>
+      expect(await type(nice, 'ledger reverse')).to.contain('77.00 EUR'),
     );
-    const sign = `cluster sign --approve ${/Signed (\S+)\./.exec(output)![1]}`;
-    await eventually('the signature', () => RELEASE_0_4.must(sign, pilot.at(old)));
-    for (const node of [paris, lyon])
-      await expectRefusal(
-        node,
-        /^The bridge \S+ of lab: release 0\.4\.0 is refused/,
-        `Ask the operators of lab to act. ${WAYS_OUT}`,
-      );
+    expect((await CURRENT.run('pod read note', pilot.at(nice))).output).to.match(/deleted/);
+    for (const node of nodes) await expectNoProblem(node);
+  });
 
-    await upgrade(CURRENT, old);
-    await expectNoProblem(paris);
+  it('R5.2-6: lets no debt fall due while a peering pauses, and clears the arrears of 0.6.0 once it is upgraded', async () => {
+    const [paris, bonn] = await startPeers(SHORT_MONTHS);
+    const debtAt = async (node: PilotNode) => JSON.parse(await type(node, 'ledger settle --json')).debts[0];
+    const warmUp = [askAbroad(paris, bonn), askAbroad(bonn, paris)];
+    await Promise.all(warmUp);
+    // Equal usage in both directions, early in a month, which no statement covers when the peering pauses.
+    await sleep(21_000 - (Date.now() % 20_000));
+    await Promise.all([askAbroad(paris, bonn), askAbroad(bonn, paris)]);
+    await upgrade(paris);
+
+    await eventually('the arrears at 0.6.0', async () => (await debtAt(bonn)).arrears !== null, 90_000);
+    expect((await debtAt(paris)).arrears).to.equal(null);
+    await upgrade(bonn);
+    await eventually(
+      'the statement',
+      async () => {
+        for (const node of [paris, bonn]) {
+          const { arrears, running, disputed, outstandingMicros } = await debtAt(node);
+          expect([arrears, outstandingMicros, running.givenMicros, disputed.givenMicros]).to.deep.equal([
+            null,
+            0,
+            0,
+            0,
+          ]);
+        }
+      },
+      120_000,
+    );
+    await askAbroad(paris, bonn);
   });
 });

@@ -7,7 +7,7 @@ import { DEFAULT_PARAMETERS } from '../../core/schema/parameters.ts';
 import { ERROR_CODES } from '../../core/schema/outcomes.ts';
 import { ownTrust } from '../../core/trust/attestation.ts';
 import { standingOf, type BackedVouch, type TrustEvidence } from '../../core/trust/standing.ts';
-import { type Audit } from '../../core/schema/standing-documents.ts';
+import type { Audit } from '../../core/schema/standing-documents.ts';
 import { hashAudit } from '../../core/trust/standing-hashes.ts';
 import { envelopeOf, FEDERATION, OpenRig as Rig, SECOND_US, type NodeSpec } from '../support/rig.ts';
 import { WALL_START_US } from '../support/genesis.ts';

@@ -1,6 +1,6 @@
 /** The wording of the denominator rule in sentences, tables and charts. */
 import { MIN_SHIFT, type Shift } from '../../sim/study/denominators.ts';
-import { type Chart } from './chart.ts';
+import type { Chart } from './chart.ts';
 import { formatFigure } from '../../formats/quantity-text.ts';
 
 export const SHIFT_MARK = '†';

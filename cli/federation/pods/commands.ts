@@ -7,7 +7,7 @@ import {
   type CliCommand,
 } from '../../terminal/command.ts';
 import type { HostOptions } from './hosts.ts';
-import { type JsonOption } from '../../terminal/json.ts';
+import type { JsonOption } from '../../terminal/json.ts';
 
 /** Listed here so that other commands do not load the RDF libraries. */
 const FORM_NAMES = ['turtle', 'json-ld', 'n-quads'];

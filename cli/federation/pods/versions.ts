@@ -1,6 +1,6 @@
 /** `watershed pod history` and `pod where`. */
-import { type PodOwner } from '../../../live/client/pod-owner.ts';
-import { type ReplicaState } from '../../../live/client/pod-responses.ts';
+import type { PodOwner } from '../../../live/client/pod-owner.ts';
+import type { ReplicaState } from '../../../live/client/pod-responses.ts';
 import { currentVersionsOf } from '../../../core/schema/pod-version.ts';
 import { isoTime, printJson } from '../../terminal/json.ts';
 import { EXIT_TEMPORARY_FAILURE } from '../../terminal/usage.ts';

@@ -3,7 +3,7 @@
  * documents of an erasure (R2-14, R6.2-5). A reversal lifts a measure, so no clock decides which came last.
  */
 import { flag, integer, optional, peer, text } from '../../kernel/shape.ts';
-import { type LedgerDocument, type LedgerEntry, type EntryTerms } from './documents.ts';
+import type { LedgerDocument, LedgerEntry, EntryTerms } from './documents.ts';
 
 const hash = text(128);
 const common = { genesis: hash, subscriber: peer, wallUs: integer, reason: text(128) };

@@ -15,8 +15,12 @@ import {
   type POD_KEY,
   type KEYED,
   type WRAPPED,
+  POD_FOUND,
+  POD_KEPT,
+  POD_KEY_COPY,
+  POD_KEY_GIVEN,
+  REFUSED,
 } from '../../schema/kinds.ts';
-import { POD_FOUND, POD_KEPT, POD_KEY_COPY, POD_KEY_GIVEN, REFUSED } from '../../schema/kinds.ts';
 import type { Node, Step } from '../node.ts';
 import { findConsentError } from '../../consent/consent.ts';
 import { READING_USE } from '../../schema/consent-documents.ts';

@@ -12,7 +12,7 @@ import { OVERLOADED, UNKNOWN_OUTCOME } from '../../schema/outcomes.ts';
 import { podError, type PodError } from './errors.ts';
 import type { Node } from '../node.ts';
 import { CONSENTING, DELETING, SETTING_POLICY, UPLOADING, WRITING, type Operation } from './request-state.ts';
-import { type PodHost } from './state.ts';
+import type { PodHost } from './state.ts';
 import { because } from '../../wording/reason.ts';
 
 /**

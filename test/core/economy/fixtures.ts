@@ -4,15 +4,13 @@ import {
   useShape,
   type EntryKind,
   type LedgerEntry,
-} from '../../../core/economy/ledger/documents.ts';
-import type {
-  LedgerDocument,
-  Payment,
-  Purpose,
-  Spending,
-  Subscription,
-  Tariff,
-  UsageRecord,
+  type LedgerDocument,
+  type Payment,
+  type Purpose,
+  type Spending,
+  type Subscription,
+  type Tariff,
+  type UsageRecord,
 } from '../../../core/economy/ledger/documents.ts';
 import { nameOf } from '../../../core/economy/ledger/names.ts';
 import type { Pure } from '../../../core/kernel/peers.ts';

@@ -1,8 +1,8 @@
-import {
-  type LedgerDocument,
-  type Subscription,
-  type Tariff,
-  type LedgerEntry,
+import type {
+  LedgerDocument,
+  Subscription,
+  Tariff,
+  LedgerEntry,
 } from '../../../../core/economy/ledger/documents.ts';
 import type { Peer } from '../../../../core/kernel/peers.ts';
 import type { Machine } from '../../../world/machine.ts';

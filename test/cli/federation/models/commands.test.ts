@@ -49,8 +49,8 @@ describe('watershed model', function () {
     licence: 'MIT',
     purpose: '',
     regions: ['eu'],
-    keptIn: ['eu/fr'],
-    point: true,
+    replicateIn: ['eu/fr'],
+    promote: true,
   };
 
   it('R7.1-1: publish signs and uploads a file, which versions and list then show', async () => {
@@ -76,7 +76,7 @@ describe('watershed model', function () {
     const receivedBy = Date.now() + 15_000;
     while ((await type('pull', 'two', OPERATOR, MODEL)) !== 0) expect(Date.now()).to.be.below(receivedBy);
     writeModel(town.path('two.onnx'), 3e6, 2);
-    const held = { ...published, point: false };
+    const held = { ...published, promote: false };
     expect(await type('publish', 'one', PUBLISHER_FOLDER, town.path('two.onnx'), held)).to.equal(0);
     expect(output.join(' ')).to.match(/No node runs it yet/);
     expect(await type('check', 'two', OPERATOR, MODEL)).to.equal(0);
@@ -105,7 +105,7 @@ describe('watershed model', function () {
 
   it('publish includes external weights, or names the missing file', async () => {
     writeSplitModel(town.folder, 'split.onnx');
-    const held = { ...published, name: 'my/split-v1', point: false };
+    const held = { ...published, name: 'my/split-v1', promote: false };
     expect(await type('publish', 'one', PUBLISHER_FOLDER, town.path('split.onnx'), held)).to.equal(0);
     const [model] = (await listModelsAt(town.node('one').url)).filter(({ name }) => name === held.name);
     expect(model!.versions[0]!.sizeBytes).to.be.above(statSync(town.path('split.onnx.data')).size);
@@ -131,7 +131,7 @@ describe('watershed model', function () {
     );
     expect(await publish(town.path('lfs.onnx'), {})).to.equal(64);
     expect(output.join(' ')).to.contain('git lfs pull');
-    expect(await publish(town.path('own.onnx'), { regions: ['americas'], keptIn: [] })).to.equal(1);
+    expect(await publish(town.path('own.onnx'), { regions: ['americas'], replicateIn: [] })).to.equal(1);
     expect(output.join(' ')).to.contain('is not allowed in eu/fr, the region of france/one');
     expect(findEmptyRegions(['eu', 'nowhere/x', 'e'], ['eu/fr', 'us'])).to.deep.equal(['nowhere/x', 'e']);
     await type('versions', 'one', PUBLISHER_FOLDER, MODEL);
@@ -139,16 +139,16 @@ describe('watershed model', function () {
   });
 
   it('publish warns of narrower regions, an impossible replica and a duplicate version number', async () => {
-    const wide = { ...published, name: 'my/wide-v1', point: false };
+    const wide = { ...published, name: 'my/wide-v1', promote: false };
     writeModel(town.path('wide.onnx'), 1e6, 4);
     const publish = (changes: object): Promise<number> =>
       type('publish', 'one', PUBLISHER_FOLDER, town.path('wide.onnx'), { ...wide, ...changes });
     expect(await publish({})).to.equal(0);
-    expect(await publish({ regions: undefined, keptIn: ['eu'] })).to.equal(0);
+    expect(await publish({ regions: undefined, replicateIn: ['eu'] })).to.equal(0);
     expect(output.join(' ')).to.contain('allowed only in eu/fr, whereas version 1 is allowed in eu');
     expect(await publish({ regions: undefined })).to.equal(0);
     expect(output.join(' ')).not.to.contain('warning');
-    expect(await publish({ version: 1, keptIn: ['asia-pac'], point: true })).to.equal(0);
+    expect(await publish({ version: 1, replicateIn: ['asia-pac'], promote: true })).to.equal(0);
     expect(output.join(' '))
       .to.contain('no replica can be kept in asia-pac')
       .and.to.contain('version 1 already exists');
@@ -171,7 +171,7 @@ describe('watershed model', function () {
       ['llama-int4-cpu', /Tested: a language model with a chat template, for up to 512 tokens/],
       ['qwen3-int4-cuda', /was not tested.*model\s+diagnose/s],
     ] as const) {
-      const held = { ...published, name: `my/${name}`, point: false };
+      const held = { ...published, name: `my/${name}`, promote: false };
       expect(await type('publish', 'one', PUBLISHER_FOLDER, join(BUILDER, name), held)).to.equal(0);
       expect(output.join(' ').replace(/\s+/g, ' ')).to.match(message);
     }
