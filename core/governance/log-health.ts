@@ -47,8 +47,8 @@ export function logHealthOf(node: Node): LogHealth | null {
   };
 }
 
-function isRecovering(self: Peer, { archive: { chain }, consensus: closing }: Governance): boolean {
-  if (closing === null || chain.electorate.every(({ validator }) => validator !== self)) return false;
+function isRecovering(self: Peer, { archive: { chain }, consensus }: Governance): boolean {
+  if (consensus === null || chain.electorate.every(({ validator }) => validator !== self)) return false;
   const height = chain.height + 1;
-  return closing.height === height ? !closing.isWhole : (closing.wholeFrom ?? Infinity) > height;
+  return consensus.height === height ? !consensus.isWhole : (consensus.wholeFrom ?? Infinity) > height;
 }

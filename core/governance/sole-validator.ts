@@ -17,12 +17,9 @@ import { openDocumentsOf } from './log/archive.ts';
 import { isOfCluster } from './rules/scopes.ts';
 import type { Governance } from './state.ts';
 
-export function isRecoveringAlone(
-  { self, bootCount }: Node,
-  { archive, consensus: closing }: Governance,
-): boolean {
+export function isRecoveringAlone({ self, bootCount }: Node, { archive, consensus }: Governance): boolean {
   const { electorate } = archive.chain;
-  if (closing?.wholeFrom !== null || !isOfCluster(archive.charter)) return false;
+  if (consensus?.wholeFrom !== null || !isOfCluster(archive.charter)) return false;
   if (electorate.length !== 1 || electorate[0].validator !== self) return false;
   return !openDocumentsOf(archive, 'appointment').some(
     ({ validator, boot }) => validator === self && boot === bootCount,

@@ -1,7 +1,7 @@
 import { assert } from './assert.ts';
 import { type Ids, type Peer, type Pure, ACCELERATOR, DISK, KEYS, NETWORK, OBSERVER } from './peers.ts';
 import { ByteReader, ByteWriter, MAX_CHAR_CODES, measureText, measureVarint } from './bytes.ts';
-import { type Ref, type Shape, caseOf, kindIndexOf } from './shape.ts';
+import { type Ref, type Shape, caseOf, kindIndexOf, sinceOf } from './shape.ts';
 import {
   currentVersionOf,
   restoreValue,
@@ -9,6 +9,7 @@ import {
   VERSION_BYTES,
   VERSION_MARK,
   type VersionedShape,
+  lowestVersionOf,
 } from './versions.ts';
 
 const DEVICES: readonly Peer[] = [DISK, ACCELERATOR, OBSERVER, KEYS, NETWORK];
@@ -110,12 +111,13 @@ export class DocumentEncoder {
       case 'record': {
         if (shape.earlier.length > 0 && this.writeVersion(shape, value)) return;
         const fields = value as Record<string, unknown>;
+        if (shape.later > 0) this.writeLaterFields(shape, fields);
         if (shape.added > 0) {
           const bits = bitsOfAdded(shape, fields);
           if (bits > 0) writer.byte(shape.widerMark + (bits - 1) * markStep(shape.widerMark));
         }
         const count = countWritten(shape, fields);
-        for (let i = 0; i < count; i++) this.value(shape.shapes[i], fields[shape.names[i]]);
+        for (let i = shape.later; i < count; i++) this.value(shape.shapes[i], fields[shape.names[i]]);
         return;
       }
       case 'shared':
@@ -124,6 +126,13 @@ export class DocumentEncoder {
       default:
         throw new TypeError(`a ${shape.tag} shape is for node state only and cannot be encoded`);
     }
+  }
+
+  private writeLaterFields(shape: RecordShape, fields: Record<string, unknown>): void {
+    const version = lowestVersionOf(shape, fields);
+    if (version > 1) for (const byte of [...VERSION_MARK, version]) this.writer.byte(byte);
+    for (let i = 0; i < shape.later && sinceOf(shape.shapes[i]) <= version; i++)
+      this.value(shape.shapes[i], fields[shape.names[i]]);
   }
 
   /** Writes a value's version. If that is an earlier one, it also writes the value, and returns true. */
@@ -136,15 +145,14 @@ export class DocumentEncoder {
   }
 }
 
+type RecordShape = Extract<Shape, { tag: 'record' }>;
+
 /** Marker bytes count up from the first one, or down if that is the highest byte. */
 function markStep(widerMark: number): 1 | -1 {
   return widerMark === 255 ? -1 : 1;
 }
 
-function bitsOfAdded(
-  { names, added }: Extract<Shape, { tag: 'record' }>,
-  fields: Record<string, unknown>,
-): number {
+function bitsOfAdded({ names, added }: RecordShape, fields: Record<string, unknown>): number {
   let bits = 0;
   for (let i = 0; i < added; i++)
     if ((fields[names[names.length - added + i]] ?? null) !== null) bits += 1 << i;
@@ -279,14 +287,14 @@ export class Decoder {
       case 'record': {
         const upgraded = shape.earlier.length > 0 ? this.readEarlier(shape) : undefined;
         if (upgraded !== undefined) return upgraded;
-        const fields: Record<string, unknown> = {};
+        const fields = shape.later > 0 ? this.readLaterFields(shape) : {};
         const bits =
           shape.added > 0
             ? reader.skipFrom(shape.widerMark, 2 ** shape.added - 1, markStep(shape.widerMark))
             : 0;
         const count = shape.names.length - shape.added;
         let endsInNothing = false;
-        for (let i = 0; i < count && reader.refusal === null; i++) {
+        for (let i = shape.later; i < count && reader.refusal === null; i++) {
           const isPresent = reader.remaining > 0;
           const field = (fields[shape.names[i]] = this.value(shape.shapes[i]));
           if (isPresent) endsInNothing = field === null && isLate(shape.shapes[i]);
@@ -303,6 +311,17 @@ export class Decoder {
       default:
         throw new TypeError(`a ${shape.tag} shape is for node state only and cannot be encoded`);
     }
+  }
+
+  private readLaterFields(shape: RecordShape): Record<string, unknown> {
+    const { reader } = this;
+    const isMarked = reader.skipPair(...VERSION_MARK);
+    const version = isMarked ? reader.byte() : 1;
+    const fields: Record<string, unknown> = {};
+    for (let i = 0; i < shape.later; i++)
+      fields[shape.names[i]] = sinceOf(shape.shapes[i]) <= version ? this.value(shape.shapes[i]) : null;
+    if (isMarked && (version < 2 || version !== lowestVersionOf(shape, fields))) reader.refuse('bad-version');
+    return fields;
   }
 
   /** Reads a value's version. If that is an earlier one, it also reads and converts the value. Otherwise it returns undefined. */
@@ -378,7 +397,11 @@ export function sizeOfValue(shape: Shape, value: unknown): number {
       const fields = value as Record<string, unknown>;
       let sizeBytes = sizeOfVersion(shape) + Number(shape.added > 0 && bitsOfAdded(shape, fields) > 0);
       const count = countWritten(shape, fields);
-      for (let i = 0; i < count; i++) sizeBytes += sizeOfValue(shape.shapes[i], fields[shape.names[i]]);
+      const version = lowestVersionOf(shape, fields);
+      if (version > 1) sizeBytes += VERSION_BYTES;
+      for (let i = 0; i < count; i++)
+        if (sinceOf(shape.shapes[i]) <= version)
+          sizeBytes += sizeOfValue(shape.shapes[i], fields[shape.names[i]]);
       return sizeBytes;
     }
     case 'variant':
@@ -403,10 +426,7 @@ function isLate(shape: Shape): boolean {
 }
 
 /** Returns the number of fields to encode. Trailing `trailingField` and `addedField` fields are omitted if they are null. */
-function countWritten(
-  { names, shapes }: Extract<Shape, { tag: 'record' }>,
-  fields: Record<string, unknown>,
-): number {
+function countWritten({ names, shapes }: RecordShape, fields: Record<string, unknown>): number {
   let count = names.length;
   for (; count > 0; count--) {
     // Check the field's shape before its value, because reading a field by name is slower.

@@ -106,7 +106,8 @@ function readFields(shape: Shape, json: unknown, ids: Ids, place: string, beside
       return { hash, sizeBytes, keyId };
     }
     case 'optional':
-      if (json === null || (json === undefined && (shape.isLate || shape.isAdded))) return null;
+      if (json === null || (json === undefined && (shape.isLate || shape.isAdded || shape.since > 1)))
+        return null;
       return read(shape.item, json, ids, place);
     case 'list':
       if (!Array.isArray(json) || json.length > shape.maxItems)

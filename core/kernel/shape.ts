@@ -21,6 +21,8 @@ export type Shape<T = unknown> =
       readonly item: Shape;
       readonly isLate: boolean;
       readonly isAdded: boolean;
+      /** The version of its record that introduced this field. */
+      readonly since: number;
       readonly of?: T;
     }
   | { readonly tag: 'list'; readonly item: Shape; readonly maxItems: number; readonly of?: T }
@@ -31,6 +33,8 @@ export type Shape<T = unknown> =
       /** The number of trailing `addedField` fields, and the marker byte that signals the presence of the first alone. */
       readonly added: number;
       readonly widerMark: number;
+      /** The number of `sinceVersion` fields. They come first, in the order of their versions. */
+      readonly later: number;
       readonly earlier: readonly EarlierVersion<unknown>[];
       readonly of?: T;
     }
@@ -86,6 +90,8 @@ interface Parts {
   readonly item?: Shape | null;
   readonly isLate?: boolean;
   readonly isAdded?: boolean;
+  readonly since?: number;
+  readonly later?: number;
   readonly added?: number;
   readonly widerMark?: number;
   readonly names?: readonly string[];
@@ -119,7 +125,8 @@ function createShape<T>(tag: Shape['tag'], parts: Parts): Shape<T> {
     earlier: NONE,
     jsonName: '',
   };
-  const all = { tag, least, most, maxBytes, maxItems, names, shapes, ...ofItems };
+  const { since = 1, later = 0 } = parts;
+  const all = { tag, least, most, maxBytes, maxItems, names, shapes, since, later, ...ofItems };
   return all as unknown as Shape<T>;
 }
 
@@ -164,10 +171,23 @@ export function trailingField<T>(item: Shape<T>): Shape<T | null> {
 
 /**
  * An optional field that takes no bytes while it is null. Such fields come last. A record may have up to seven of them if its
- * first field is optional, or two if that is a short string or list. To extend a stored type, use `versioned` instead.
+ * first field is optional, or two if that is a short string or list. To extend a stored type, use `sinceVersion` instead.
  */
 export function addedField<T>(item: Shape<T>): Shape<T | null> {
   return createShape('optional', { item: item as Shape, isAdded: true });
+}
+
+/**
+ * A field that a record gained in this version, counted from 1. It is null in older values. A value is encoded in the lowest
+ * version that can hold it, so older values keep their bytes, hashes and signatures. See docs/internals/stored-data.md.
+ */
+export function sinceVersion<T>(version: number, item: Shape<T>): Shape<T | null> {
+  if (version < 2) throw new RangeError('the fields of version 1 are plain ones');
+  return createShape('optional', { item: item as Shape, since: version });
+}
+
+export function sinceOf(shape: Shape): number {
+  return shape.tag === 'optional' ? shape.since : 1;
 }
 
 export function list<T>(item: Shape<T>, maxItems: number): Shape<T[]> {
@@ -175,11 +195,14 @@ export function list<T>(item: Shape<T>, maxItems: number): Shape<T[]> {
 }
 
 export function record<F extends Record<string, Shape>>(fields: F): Shape<{ [K in keyof F]: Of<F[K]> }> {
-  const shapes = Object.values(fields);
+  const later = Object.keys(fields).filter((name) => sinceOf(fields[name]) > 1);
+  later.sort((left, right) => sinceOf(fields[left]) - sinceOf(fields[right]));
+  const names = [...new Set([...later, ...Object.keys(fields)])];
+  const shapes = names.map((name) => fields[name]);
   const isPlain = (shape: Shape): boolean => shape.tag !== 'optional' || !shape.isAdded;
   const added = shapes.length - 1 - shapes.findLastIndex(isPlain);
-  const widerMark = added > 0 ? markBefore(shapes[0]) : 0;
-  return createShape('record', { names: Object.keys(fields), shapes, added, widerMark });
+  const widerMark = added > 0 ? markBefore(shapes[later.length]) : 0;
+  return createShape('record', { names, shapes, added, widerMark, later: later.length });
 }
 
 /** The values of a variant: the fields of one of its records, and `kind`, which names that record. */

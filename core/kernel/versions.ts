@@ -2,7 +2,7 @@
  * Versions of stored types. Every type starts at version 1, whose encoding has no marker. A later version starts with
  * `VERSION_MARK` and its number. docs/internals/stored-data.md explains how to add one.
  */
-import type { Shape } from './shape.ts';
+import { sinceOf, type Shape } from './shape.ts';
 
 /** A padded zero, with which no canonical value starts. */
 export const VERSION_MARK = [0x80, 0x00] as const;
@@ -31,11 +31,22 @@ export function versioned<T extends object>(
   shape: Shape<T>,
   ...earlier: readonly EarlierVersion<NoInfer<T>>[]
 ): Shape<T & Versioned> {
+  if (shape.tag === 'record' && shape.later > 0)
+    throw new TypeError('a record has either earlier versions or sinceVersion fields');
   return { ...shape, earlier } as Shape<T & Versioned>;
 }
 
 export function currentVersionOf({ earlier }: VersionedShape): number {
   return earlier.length + 1;
+}
+
+/** Returns the lowest version that can hold a record with `sinceVersion` fields. */
+export function lowestVersionOf(
+  { names, shapes, later }: Extract<Shape, { tag: 'record' }>,
+  fields: Record<string, unknown>,
+): number {
+  for (let i = later - 1; i >= 0; i--) if ((fields[names[i]] ?? null) !== null) return sinceOf(shapes[i]);
+  return 1;
 }
 
 /** Returns the shape and the value in which a value was signed, or null if that is the current version. */

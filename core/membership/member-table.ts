@@ -73,10 +73,10 @@ export class MemberTable implements Own {
 
   /** Returns the row whose latest update is the same object as `member`, or −1. A match means that the update is known. */
   findHeard(member: Member): number {
-    const { slots, members: said } = this;
+    const { slots, members } = this;
     const mask = slots.length - 1;
     for (let i = hashOf(member.peer) >>> this.shift; slots[i] !== 0; i = (i + 1) & mask)
-      if (said[slots[i] - 1] === member) return slots[i] - 1;
+      if (members[slots[i] - 1] === member) return slots[i] - 1;
     return -1;
   }
 
@@ -85,12 +85,12 @@ export class MemberTable implements Own {
    * can overlap their cache misses, which dominate when there are thousands of tables.
    */
   skipHeard(members: readonly Member[], first: number): number {
-    const { slots, members: said, shift } = this;
+    const { slots, members, shift } = this;
     let i = first;
     while (i < members.length) {
       const member = members[i];
       const slot = slots[hashOf(member.peer) >>> shift];
-      if (slot === 0 || said[slot - 1] !== member) break;
+      if (slot === 0 || members[slot - 1] !== member) break;
       i++;
     }
     return i;

@@ -170,8 +170,8 @@ function* checkRedundancy(live: LiveNode): Generator<GovernanceWarning> {
   yield* findMissingPeerings(config.genesis.cluster, members, peeredClustersOf(live));
   // Among three validators, recovery needs both others. It ends after two log entries, and an appointment makes one.
   if (seats.length !== 3 || seats.every(({ validator }) => validator !== self)) return;
-  const { consensus: closing } = features.governance!.scopes.get(chain.id)!;
-  if ((closing?.wholeFrom ?? Infinity) > chain.height + 1)
+  const { consensus } = features.governance!.scopes.get(chain.id)!;
+  if ((consensus?.wholeFrom ?? Infinity) > chain.height + 1)
     yield {
       code: 'validator-recovering',
       message:

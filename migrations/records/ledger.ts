@@ -47,7 +47,7 @@ const NO_DOCUMENT: OldDocument = {
 };
 const ID = /^[0-9a-f]{64}$/;
 
-/** @param plain the shapes of the plain kinds, which have versions of their own */
+/** @param plain the shapes of the plain kinds, whose later fields take no bytes in old entries */
 export function ledgerVersion1(plain: Record<PlainKind, Shape>): EarlierVersion<LedgerDocument, OldDocument> {
   return {
     shape: record({

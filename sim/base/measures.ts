@@ -51,7 +51,7 @@ function termOf(shape: Shape, value: string, call: Call): string {
     case 'list':
       return call(measureOf(shape), value);
     case 'record':
-      return `${sizeOfVersion(shape)} + ${termOfRecord(shape, value, call)}`;
+      return shape.later > 0 ? walk() : `${sizeOfVersion(shape)} + ${termOfRecord(shape, value, call)}`;
     case 'shared':
       return call(memoizedMeasure(shape.shape), value);
     default:

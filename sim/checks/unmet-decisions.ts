@@ -131,14 +131,11 @@ function mayHaveAmnesia(world: World, scope: Scope, machine: Machine): boolean {
 }
 
 /** Returns true if the node became a validator before it first stored the log. To the node, this looks like data loss. */
-function wasAppointedEarlier(
-  { node }: Machine,
-  { archive, consensus: closing, sinceBoot }: Governance,
-): boolean {
+function wasAppointedEarlier({ node }: Machine, { archive, consensus, sinceBoot }: Governance): boolean {
   const seats = archive.chain.electorate;
   const isBefore = (boot: number): boolean => sinceBoot === null || boot < sinceBoot;
   return (
-    closing?.isWhole === false &&
+    consensus?.isWhole === false &&
     seats.some(({ validator, boot }) => validator === node.self && isBefore(boot))
   );
 }

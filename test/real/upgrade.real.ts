@@ -136,7 +136,7 @@ describe('upgrading a pilot', function () {
       entries: JSON.parse(await type(paris, 'ledger reverse --all --json')).entries.map(
         ({ id, kind, description }: Record<string, unknown>) => ({ id, kind, description }),
       ),
-      accounts: await type(paris, 'ledger accounts'),
+      accounts: (await type(paris, 'ledger accounts')).split('\n').slice(1),
     });
     const before = await readLedger();
     expect(before.entries.map(({ kind }: { kind: string }) => kind)).to.include.members(['lock', 'refund']);
@@ -147,7 +147,7 @@ describe('upgrading a pilot', function () {
       const remedies = (await statusOf(paris)).problems.map(({ remedy }) => remedy);
       expect(remedies.join()).to.contain('The peering resumes once both clusters have upgraded.');
     });
-    expect((await RELEASE_0_6.run('ledger accounts', pilot.at(paris))).output).to.match(/upgrade/i);
+    expect((await RELEASE_0_6.run(`ledger pay ${user} 1EUR`, pilot.at(paris))).output).to.match(/upgrade/i);
     expect((await CURRENT.run('ledger accounts', pilot.at(bonn))).output).to.contain('older protocol');
     await followGuide(pilot, BACK_UP, bonn, RELEASE_0_6);
     await followGuide(pilot, UPGRADE, bonn, CURRENT);
@@ -157,6 +157,9 @@ describe('upgrading a pilot', function () {
     expect((await CURRENT.run('account --owner lou', pilot.at(paris))).output).to.contain('stolen');
     await type(paris, `ledger unlock ${lou}`);
     expect(await type(paris, 'account --owner lou')).not.to.contain('stolen');
+    // A client of 0.6.0 cannot read new kinds of entry, and must not show a balance without them.
+    await type(paris, `ledger refund ${user} 5EUR --yes`);
+    expect((await RELEASE_0_6.run('ledger accounts', pilot.at(paris))).code).not.to.equal(0);
     await type(paris, 'vote Retries yes');
     await eventually('the decision', async () =>
       expect(await type(paris, 'decisions')).to.match(/passed +Retries/),

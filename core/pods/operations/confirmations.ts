@@ -80,7 +80,7 @@ export function finishMetadata(step: Step, pods: PodHost, operation: Operation, 
   const confirmers = [node.self, ...operation.heard];
   if (operation.majorityUs === 0 && isMajority(node, pods, confirmers))
     operation.majorityUs =
-      entry.spread.find(({ logHash: said }) => said === operation.logHash)?.sinceUs ?? now.monoUs;
+      entry.spread.find(({ logHash }) => logHash === operation.logHash)?.sinceUs ?? now.monoUs;
   if (operation.majorityUs === 0) return;
   const haveAll = pods.knownHosts.every((peer) => confirmers.includes(peer));
   if (!haveAll && now.monoUs < operation.majorityUs + leaseGraceUs(node)) return;

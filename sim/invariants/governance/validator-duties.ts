@@ -24,10 +24,10 @@ export const UNVOTED: readonly number[] = [SEATED, UNSEATED, ...DECLARED];
 
 /** Returns the validator's next Tendermint step while a decision is pending (R8.2-5). */
 export function findStep({ held }: Holding, operator: Peer): Duty | null {
-  const { consensus: closing, archive } = held;
+  const { consensus, archive } = held;
   const { chain, open } = archive;
-  if (closing?.height !== chain.height + 1) return null;
-  const { round, step, isWhole, entriesFrom } = closing;
+  if (consensus?.height !== chain.height + 1) return null;
+  const { round, step, isWhole, entriesFrom } = consensus;
   const documents = [...open.values()];
   const votes = flatMap(documents, ({ vote }) => vote ?? []);
   const offers = flatMap(documents, ({ offer }) => offer ?? []);
@@ -48,7 +48,7 @@ export function findStep({ held }: Holding, operator: Peer): Duty | null {
     );
   if (votes.some((one) => one.entry !== NONE && isKnown(one.entry) && hasQuorum(one.round, true, one.entry)))
     return { what: 'commit the entry that a quorum has precommitted', waitUs: 0 };
-  if (closing.votes.length > 0) return { what: `sign its vote ${step} of round ${round}`, waitUs: 0 };
+  if (consensus.votes.length > 0) return { what: `sign its vote ${step} of round ${round}`, waitUs: 0 };
   const ahead = countOf([...votes, ...offers].filter((one) => one.round > round));
   if (ahead > 0 && (length <= 3 || 3 * ahead >= length))
     return { what: `catch up with validators beyond round ${round}`, waitUs: 0 };

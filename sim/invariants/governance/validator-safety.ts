@@ -186,11 +186,11 @@ export class ValidatorSafetyCheck extends InternalCheck {
       const { scopes } = node.features.governance ?? {};
       const held = scopes?.get(key.split('/')[1]);
       if (!held?.consensus) continue;
-      const { consensus: closing } = held;
+      const { consensus } = held;
       // Record the state now, because the validator's seat may be gone by the next tick.
       this.look(world, machine, held);
-      this.written.set(record.feature.document, closing);
-      for (const vote of closing.votes) {
+      this.written.set(record.feature.document, consensus);
+      for (const vote of consensus.votes) {
         const name = nameOfVote(peer, vote);
         if (!this.writtenIn.has(name)) this.writtenIn.set(name, bootCount);
       }

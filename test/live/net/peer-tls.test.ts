@@ -304,7 +304,7 @@ describe('mutual TLS between nodes', function () {
     await expectReceived(outbound, 1);
   });
 
-  it('exchanges releases, and explains why it refuses another protocol number', async () => {
+  it('R5.2-6: exchanges releases, and explains why it refuses another protocol number', async () => {
     const a = await startNode();
     const b = await startNode();
     a.send(b);

@@ -30,6 +30,8 @@ export class DebtEnforcementCheck extends InternalCheck {
     { readonly limitedWallUs: number | null; readonly sinceUs: number }
   >();
 
+  /** By bridge and account: when the bridge was last seen without a session with the other cluster. */
+  private readonly apartUs = new Map<string, number>();
   private turn = 0;
 
   override onTick(world: World): void {
@@ -41,7 +43,17 @@ export class DebtEnforcementCheck extends InternalCheck {
       const { wallUs } = world.stepper.clockOf(machine);
       for (const [account, held] of state.accounts) {
         const key = `${machine.index} ${machine.startCount} ${account}`;
-        const limitedWallUs = findLimit(world, held, bridge!.agreements.own, config.parameters, wallUs);
+        const { own } = bridge!.agreements;
+        const other = own === held.account.left ? held.account.right : held.account.left;
+        if (
+          !this.apartUs.has(key) ||
+          !bridge!.sessions.sessions.some(({ genesis, isUp }) => genesis === other && isUp)
+        )
+          this.apartUs.set(key, world.nowUs);
+        // Usage without a statement falls due only while the clusters are in contact (R5.2-6).
+        const isInContact = world.nowUs - this.apartUs.get(key)! >= 2 * LOOKED_US;
+        const contactWallUs = isInContact ? wallUs : held.contactWallUs;
+        const limitedWallUs = findLimit(world, held, own, config.parameters, wallUs, contactWallUs);
         const { arrears, isLimited } = held;
         const isKnown = (arrears?.limitedWallUs ?? null) === limitedWallUs;
         this.checked++;
@@ -72,6 +84,7 @@ function findLimit(
   own: string,
   { debtDueUs, debtNoticeUs, debtToleratedPpm, billingMonthUs }: Parameters,
   wallUs: number,
+  contactWallUs: number,
 ): number | null {
   if (billingMonthUs === 0) return null;
   const isLeft = own === account.left;
@@ -102,7 +115,7 @@ function findLimit(
     if (entry.isLeft !== isLeft) continue;
     served += entry.micros;
     const endUs = (Math.floor((entry.wallUs + marginUs) / billingMonthUs) + 1) * billingMonthUs - 1;
-    debts.push({ endUs, micros: entry.micros });
+    if (endUs + debtDueUs <= contactWallUs) debts.push({ endUs, micros: entry.micros });
   }
   let sum = 0;
   let limitedWallUs = null as number | null;

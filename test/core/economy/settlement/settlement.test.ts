@@ -144,6 +144,24 @@ describe('settlement between clusters', () => {
     expect(owedToSpain()).to.equal(3);
   });
 
+  it('R5.2-6: lets no usage lapse or fall due while the clusters cannot talk', () => {
+    trade = new TradingClusters(['france', 'spain'], { debtDueUs: MONTH_US, debtNoticeUs: MONTH_US });
+    trade.serve('france', 'spain', 3);
+    const { cast } = trade.rig;
+    trade.rig.drops = ({ from, to }) =>
+      from >= 0 && to >= 0 && cast.nameOf(from).split('-')[0] !== cast.nameOf(to).split('-')[0];
+    trade.months(6);
+    expect(ALL.map((node) => trade.held(node, otherOf(node))!.arrears)).to.deep.equal([
+      null,
+      null,
+      null,
+      null,
+    ]);
+    trade.rig.drops = () => false;
+    trade.months(1);
+    expect(owedToSpain()).to.equal(3);
+  });
+
   it('R2-9: does not apply a delayed empty page to the next period', () => {
     const monthUs = 20 * SECOND_US;
     trade = new TradingClusters(['france', 'spain'], { billingMonthUs: monthUs });

@@ -44,8 +44,8 @@ describe('validator consensus (R8.2-5)', () => {
   );
 
   it('is idle while there is nothing to decide', () => {
-    const { consensus: closing, ask, wakeAtUs } = advanceHeight(beginHeight(1, 0), QUIET, 0);
-    expect({ closing, ask, wakeAtUs }).to.deep.equal({
+    const { consensus, ask, wakeAtUs } = advanceHeight(beginHeight(1, 0), QUIET, 0);
+    expect({ closing: consensus, ask, wakeAtUs }).to.deep.equal({
       consensus: beginHeight(1, 0),
       ask: [],
       wakeAtUs: Number.MAX_SAFE_INTEGER,
@@ -131,8 +131,8 @@ describe('a validator whose own votes did not reach its disk (R8.2-5)', () => {
     const terms = { chain: 'chain', height: 1, round: 0, operator: 0 };
     const votes = [{ ...terms, isPrecommit: false, entry: 'one', signature: '' }];
     const stored = { ...beginHeight(1, 0), step: 2, locked: { entry: 'one', round: 0 } };
-    const { consensus: closing } = advanceHeight(stored, { ...pair, votes }, 0);
-    expect(closing).to.deep.equal({ ...stored, votes: [{ ...terms, isPrecommit: true, entry: NONE }] });
+    const { consensus } = advanceHeight(stored, { ...pair, votes }, 0);
+    expect(consensus).to.deep.equal({ ...stored, votes: [{ ...terms, isPrecommit: true, entry: NONE }] });
   });
 });
 
