@@ -85,12 +85,12 @@ export class MemberTable implements Own {
    * can overlap their cache misses, which dominate when there are thousands of tables.
    */
   skipHeard(members: readonly Member[], first: number): number {
-    const { slots, members, shift } = this;
+    const { slots, shift } = this;
     let i = first;
     while (i < members.length) {
       const member = members[i];
       const slot = slots[hashOf(member.peer) >>> shift];
-      if (slot === 0 || members[slot - 1] !== member) break;
+      if (slot === 0 || this.members[slot - 1] !== member) break;
       i++;
     }
     return i;
