@@ -287,7 +287,8 @@ export default tseslint.config(
   },
   {
     files: ['index.ts', '{core,formats,sim,viz,library,live,cli}/**/*.ts'],
-    ignores: ['core/node/version.ts'],
+    // The second file names releases of other programs.
+    ignores: ['core/node/version.ts', 'live/upstream/probes.ts'],
     plugins: { releases: { rules: { 'no-old-releases': noOldReleases } } },
     rules: { 'releases/no-old-releases': 'error' },
   },

@@ -1,12 +1,12 @@
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
-import { lockFolder } from '../../live/base/lock.ts';
 import { withReserve } from '../../live/devices/reserve.ts';
 import { assessSalvage, salvageFolder, type Salvage, type SalvagedPod } from '../../live/devices/salvage.ts';
 import { BOOT_FILE, RECORDS_FILE, SPARE_FOLDER } from '../../live/devices/stored-format.ts';
 import { printError, printLine, quoteForShell } from '../terminal/lines.ts';
 import { USAGE } from '../terminal/usage.ts';
 import { counted, formatNumber } from '../../formats/quantity-text.ts';
+import { lockFolder } from '../../live/base/folder-lock.ts';
 
 const POD_LOSSES: Readonly<Record<Exclude<SalvagedPod['state'], 'whole'>, string>> = {
   'no-replica': 'Lost, because no record lists their chunks',

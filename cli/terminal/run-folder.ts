@@ -10,10 +10,10 @@ import {
   statSync,
 } from 'node:fs';
 import { join } from 'node:path';
-import { lockFolder } from '../../live/base/lock.ts';
 import { PREVIOUS_RUN_PREFIX, isRunOrEmpty, LOCK, RUN_FILES } from '../../sim/record/files.ts';
 import type { Summary } from '../../sim/record/summary.ts';
 import { isSystemError } from './usage.ts';
+import { lockFolder } from '../../live/base/folder-lock.ts';
 
 export class RunDestination {
   readonly path: string;

@@ -1,7 +1,5 @@
 /** A lock file for processes that share a folder or a file. It is taken over once its holder has ended. */
 import { readFileSync, readlinkSync, renameSync, rmSync, statSync, utimesSync, writeFileSync } from 'node:fs';
-import { resolve } from 'node:path';
-import { makeFolderDurably } from './durable-file.ts';
 
 /** How often the holder updates the lock's modification time. */
 const TOUCH_MS = 500;
@@ -15,15 +13,13 @@ const PAUSE_MS = 20;
 const held = new Set<string>();
 
 /**
- * Creates a folder if needed, locks it for this process, and returns the unlock function. Throws if a running process
- * holds the lock. Two federations in one folder would share keys and boot counters.
+ * Takes a lock for a long time, and returns the function that releases it. If a running process holds the lock, it returns a
+ * description of that process.
  * @param watchMs how long to watch a lock for updates if its holder is in another container, or there is no /proc
  */
-export function lockFolder(folder: string, watchMs = WATCH_MS): () => void {
-  makeFolderDurably(folder);
-  const path = resolve(folder, 'lock');
+export function holdLock(path: string, watchMs = WATCH_MS): (() => void) | string {
   const holder = acquire(path, watchMs);
-  if (holder !== null) throw new Error(`${folder} is in use by ${holder}`);
+  if (holder !== null) return holder;
   const timer = setInterval(touchLocks, TOUCH_MS).unref();
   return () => {
     clearInterval(timer);

@@ -5,7 +5,6 @@ import { join } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
 import type { Logger } from 'pino';
 import { VERSION } from '../../core/node/version.ts';
-import { lockFolder } from '../base/lock.ts';
 import { LiveIds, readIdentity, type Identity } from '../base/identity.ts';
 import { describeReplacement } from '../base/installed-release.ts';
 import { withReserve } from '../devices/reserve.ts';
@@ -22,6 +21,7 @@ import { readSettings, SETTINGS_FILE, type NodeSettings } from '../folder/settin
 import type { Launch } from '../node/config.ts';
 import { diagnoseRunning } from './status.ts';
 import { isUsableFile } from './usable-files.ts';
+import { lockFolder } from '../base/folder-lock.ts';
 
 const POLL_MS = 250;
 

@@ -13,7 +13,6 @@ import type { ResolvedScenario } from '../../sim/scenario/resolved.ts';
 import type { FrameSource } from '../../viz/data/frame-source.ts';
 import { isFull } from '../base/durable-file.ts';
 import { removeFederationFile, writeFederationFile } from './federation-file.ts';
-import { lockFolder } from '../base/lock.ts';
 import { LiveMoney } from '../recording/live-money.ts';
 import { FRAME_PERIOD_MS, LiveRecorder } from '../recording/live-recorder.ts';
 import { SessionWriter } from '../recording/session-writer.ts';
@@ -27,6 +26,7 @@ import { checkStoredFormat } from '../devices/stored-format.ts';
 import type { NodeReport } from '../recording/report-messages.ts';
 import { renewAdmissions } from './local-operators.ts';
 import { callAdmin } from '../folder/admin-socket.ts';
+import { lockFolder } from '../base/folder-lock.ts';
 
 export interface FederationOptions extends LayoutOptions {
   /** Delay before a crashed node is restarted. By default it is not restarted. */

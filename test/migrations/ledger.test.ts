@@ -7,7 +7,8 @@ import { fromJson, toJson } from '../../core/kernel/json-shape.ts';
 import { integer, optional, peer, record, text } from '../../core/kernel/shape.ts';
 import { ANN, BEN, cast } from '../core/economy/fixtures.ts';
 
-const [SUBSCRIPTION, SPENDING] = [1, 3];
+const SUBSCRIPTION = 1;
+const SPENDING = 3;
 const [ann, ben] = [ANN, BEN].map((who) => cast.idOf(who));
 /** What release 0.6.0 hashed and signed. */
 const signedShape = record({

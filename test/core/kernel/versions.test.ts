@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import fc from 'fast-check';
+import type fc from 'fast-check';
 import {
   hashDocument,
   readDocument,
@@ -15,6 +15,7 @@ import {
   sinceVersion,
   text,
   type Shape,
+  type Of,
 } from '../../../core/kernel/shape.ts';
 import { versioned } from '../../../core/kernel/versions.ts';
 import { valuesOf } from '../../support/arbitraries.ts';
@@ -49,7 +50,7 @@ describe('a record that gains fields', () => {
 
   itProperty(
     'has values that survive encoding, and that an earlier reader refuses instead of misreading',
-    valuesOf(third as Shape, pool) as fc.Arbitrary<any>,
+    valuesOf(third as Shape, pool) as fc.Arbitrary<Of<typeof third>>,
     (value) => {
       const stored = writeDocument(cast, third, value);
       expect(readDocument(cast, third, stored)).to.deep.equal(value);

@@ -2,8 +2,8 @@ import { spawn } from 'node:child_process';
 import { readdirSync, readFileSync, statSync, utimesSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect } from 'chai';
-import { lockFolder } from '../../../live/base/lock.ts';
 import { makeFolder, removeFolder, until } from '../support/pilot.ts';
+import { lockFolder } from '../../../live/base/folder-lock.ts';
 
 describe('a folder lock', () => {
   const folder = makeFolder();

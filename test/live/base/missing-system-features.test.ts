@@ -8,11 +8,12 @@ import { expect } from 'chai';
 import { RunDestination } from '../../../cli/terminal/run-folder.ts';
 import { recordOf } from '../../../core/schema/disk-records.ts';
 import { writeDurably, writeOnceDurably } from '../../../live/base/durable-file.ts';
-import { withLock, lockFolder } from '../../../live/base/lock.ts';
+import { withLock } from '../../../live/base/lock.ts';
 import { LiveIds, openIdentity } from '../../../live/base/identity.ts';
 import { KeyFiles } from '../../../live/devices/key-files.ts';
 import { RecordLog } from '../../../live/devices/record-log.ts';
 import { makeFolder, removeFolder } from '../support/pilot.ts';
+import { lockFolder } from '../../../live/base/folder-lock.ts';
 
 describe('on a system that lacks', () => {
   const real = { ...fs };
