@@ -53,7 +53,7 @@ export function alignLeft(text: string, width: number): string {
   return text.padEnd(width + text.length - stringWidth(text));
 }
 
-export function alignRight(text: string, width: number): string {
+function alignRight(text: string, width: number): string {
   return text.padStart(width + text.length - stringWidth(text));
 }
 

@@ -87,7 +87,7 @@ export function putDocument(
   ledger.nextPassUs = Math.min(ledger.nextPassUs, step.now.monoUs);
 }
 
-export function reversedNamesOf(ledger: Ledger): Set<string> {
+function reversedNamesOf(ledger: Ledger): Set<string> {
   return (ledger.reversedNames ??= new Set(
     entriesOf(ledger.documents.values(), 'reversal').map(({ entry }) => entry),
   ));
