@@ -13,6 +13,7 @@ import { mountedIn } from '../live/support/mounted-routes.ts';
 import { makeFolder, pilotNode, pilotOf, removeFolder } from '../live/support/pilot.ts';
 import { nameOf } from '../live/support/route-calls.ts';
 import { readSource } from '../support/repository.ts';
+import { OWN_PROTOCOL_HEADER } from '../../live/base/protocol.ts';
 
 const PAGE = readSource('docs/reference/http-routes.md');
 const POLICY_HEADING = '## User port and peer port';
@@ -73,7 +74,10 @@ describe('docs/reference/http-routes.md', () => {
       for (const rule of ROUTES.filter(({ allow }) => allow !== 'public')) {
         const path = rule.path.replace(':number', '1').replace(/[:*]\w+/g, 'a'.repeat(64));
         const method = rule.method === 'all' ? 'get' : rule.method;
-        const response = await fetch(federation.gatewayUrls[0] + path, { method });
+        const response = await fetch(federation.gatewayUrls[0] + path, {
+          method,
+          headers: OWN_PROTOCOL_HEADER,
+        });
         await response.arrayBuffer();
         if (response.status !== 401 && response.status !== 403) accepted.push(nameOf(rule));
       }

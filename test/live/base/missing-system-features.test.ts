@@ -106,9 +106,10 @@ describe('on a system that lacks', () => {
     });
 
     it('a lock that its holder has created but not yet written is respected', async () => {
+      const own = withLock(lock, () => fs.readFileSync(lock, 'utf8'));
       fs.writeFileSync(lock, '');
-      const holder = spawn('sh', ['-c', 'sleep 0.3; printf "$1" > "$0"', lock, `${process.ppid}`]);
-      expect(() => lockFolder(folder)).to.throw(`is in use by process ${process.ppid}`);
+      const holder = spawn('sh', ['-c', 'sleep 0.3; printf "$1" > "$0"', lock, own]);
+      expect(() => lockFolder(folder)).to.throw(`is in use by process ${process.pid}`);
       await once(holder, 'exit');
     });
 
@@ -147,12 +148,10 @@ describe('on a system that lacks', () => {
       }
     });
 
-    it('a lock of this process, or of a running 0.1.0 that never touches it, is respected', () => {
+    it('a lock of this process is respected', () => {
       const release = lockFolder(folder);
       expect(() => lockFolder(folder, 200)).to.throw('is in use');
       release();
-      fs.writeFileSync(lock, `${process.ppid}`);
-      expect(() => lockFolder(folder, 200)).to.throw('is in use');
     });
   });
 });

@@ -1,7 +1,7 @@
 import { existsSync, readdirSync, readFileSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect } from 'chai';
-import { COMPUTE_USE } from '../../../core/schema/consent-documents.ts';
+import { AGENT_USE } from '../../../core/schema/consent-documents.ts';
 import { startFederation, type Federation } from '../../../live/pilot/federation.ts';
 import { openIdentity } from '../../../live/base/identity.ts';
 import { PodOwner, GatewayRefused } from '../../../live/client/pod-owner.ts';
@@ -102,7 +102,7 @@ describe('encrypted pods on live hosts', function () {
     expect(given).to.deep.equal(await think(`${bytes.toString()}\nWhat should I do?`, []));
     expect(keyFiles().join()).not.to.match(/france.thinker/);
     const { receipts } = await ann.say(1, {});
-    expect(receipts.map(({ use }) => use)).to.deep.equal([COMPUTE_USE]);
+    expect(receipts.map(({ use }) => use)).to.deep.equal([AGENT_USE]);
   });
 
   it('R6.2-2: leave no key and cannot be read after a certified deletion', async () => {

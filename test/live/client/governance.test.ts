@@ -214,7 +214,7 @@ describe('governance in a live cluster', function () {
     expect(await type('decisions --verify ~/false.json')).to.equal(1);
     expect(output).to.match(/decision 4 is invalid/);
     expect(
-      await type('decisions --verify ~/all.json --genesis ~/nodes/france.one/config.json'),
+      await type('decisions --verify ~/all.json --genesis ~/nodes/france.one/documents.json'),
       output,
     ).to.equal(0);
   });
@@ -338,7 +338,7 @@ describe('governance in a live cluster', function () {
   it('commands reject ineffective proposals, ambiguous operator names and invalid arguments', async () => {
     const all = [1, 2, 3, 'lena'].map((one) => `--remove ${one}`).join(' ');
     const refused: [string, RegExp][] = [
-      ['propose Off --model my/model=off --key ~/lena', /name one version/],
+      ['propose Off --model-version my/model=off --key ~/lena', /name one version/],
       [`propose Nobody ${all} --key ~/lena`, /must remain/],
       [`propose ${'x'.repeat(257)} --set retries=1 --key ~/lena`, /1 to 256 bytes/],
       ['apply ~/two.json --name 2 --key ~/two', /taken or reserved/],

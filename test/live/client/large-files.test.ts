@@ -93,16 +93,14 @@ describe('large files in pods', function () {
     expect((await refusalOf(pieces.next())).code).to.equal('CONSENT_REQUIRED');
   });
 
-  it('a read in the released format gets 4 MiB, and an explanation for more', async () => {
+  it('a read in one reply gets 4 MiB, and an explanation for more', async () => {
     const calls = new GatewayCalls(ann.identity, [urlOf(FRONT)]);
     const read = (number: number) =>
       calls.ask({ method: 'GET', path: `/v1/pods/${ann.id}/${number}/contents`, patienceMs: 20_000 });
     await ann.upload(policyOf(2), LARGE.subarray(0, 4 * MIB), { file: PHOTO });
     expect(LARGE.subarray(0, 4 * MIB).equals((await read(2)).subarray(-4 * MIB))).to.equal(true);
     await ann.write(policyOf(3), LARGE);
-    expect((await refusalOf(read(3))).message).to.match(
-      /5500000 bytes.*too large.*clients of release 0\.3\.0/,
-    );
+    expect((await refusalOf(read(3))).message).to.match(/5500000 bytes.*too large/);
   });
 
   it('R6.1-4: turning on encryption keeps a large file and its details', async () => {

@@ -2,6 +2,7 @@ import { expect } from 'chai';
 import { ephemeralIdentity } from '../../../live/base/identity.ts';
 import { AccountClient } from '../../../live/client/account-client.ts';
 import { reply, ScriptedServer, type Script } from '../upstream/scripted-server.ts';
+import { PROTOCOL } from '../../../core/node/version.ts';
 
 const REFUSAL = '{"code":"OVERLOADED","definite":true,"detail":""}\n';
 
@@ -9,7 +10,8 @@ const REFUSAL = '{"code":"OVERLOADED","definite":true,"detail":""}\n';
 async function askAfter(first: Script): Promise<unknown> {
   const scripts = [first, reply(200, ' {"answer":"second"}\n')];
   const gateways = await Promise.all(scripts.map((script) => ScriptedServer.start(script)));
-  for (const gateway of gateways) gateway.onProbe = (response) => response.end('{"manifest":{}}');
+  for (const gateway of gateways)
+    gateway.onProbe = (response) => response.end(JSON.stringify({ manifest: {}, protocol: PROTOCOL }));
   return new AccountClient(
     ephemeralIdentity(),
     gateways.map(({ url }) => new URL(url).origin),

@@ -1,13 +1,12 @@
 import { execFile } from 'node:child_process';
 import { createHash } from 'node:crypto';
-import { existsSync, readdirSync } from 'node:fs';
-import { chmod, mkdir, mkdtemp, readFile, rm, stat, symlink, writeFile } from 'node:fs/promises';
+import { existsSync } from 'node:fs';
+import { chmod, mkdtemp, readFile, rm, stat, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
-import { basename, join } from 'node:path';
-import { fileURLToPath, pathToFileURL } from 'node:url';
+import { join } from 'node:path';
+import { pathToFileURL } from 'node:url';
 import { promisify } from 'node:util';
 import { expect } from 'chai';
-import ts from 'typescript';
 import {
   Accelerator,
   AcceleratorError,
@@ -23,10 +22,10 @@ import {
   writeEmbeddingModel,
 } from '../../../live/devices/embedding-model.ts';
 import { encodeModel, type GraphNode, type ModelGraph } from '../../../live/models/onnx-writer.ts';
+import { findProgram } from '../../../live/base/programs.ts';
 
 const runFile = promisify(execFile);
 const SOURCE_URL = new URL('../../../live/', import.meta.url);
-const MODULES_FOLDER = fileURLToPath(new URL('../../../node_modules', import.meta.url));
 const TOLERANCE = 1e-6;
 
 const TEXTS = [
@@ -440,7 +439,7 @@ describe('live accelerator', () => {
       it(`rejects all pending jobs when the thread dies (${statement})`, async () => {
         const workerPath = join(folder, `${text}.mjs`);
         const script = [
-          `import ${JSON.stringify(new URL('devices/accelerator-worker.ts', SOURCE_URL).href)};`,
+          `import ${JSON.stringify(findProgram('devices/accelerator-worker').href)};`,
           `import { parentPort } from 'node:worker_threads';`,
           `parentPort.on('message', (message) => { if (message.job?.task.text === '${text}') ${statement}; });`,
         ];
@@ -487,38 +486,7 @@ describe('live accelerator', () => {
 
   describe('accelerator: processes', () => {
     it('runs compiled, under plain node', async () => {
-      const compiled = join(folder, 'compiled');
-      for (const room of ['devices', 'base', 'inference', 'models'])
-        await mkdir(join(compiled, room), { recursive: true });
-      await symlink(MODULES_FOLDER, join(compiled, 'node_modules'), 'junction');
-      await writeFile(join(compiled, 'package.json'), '{ "type": "module" }');
-      for (const name of [
-        'devices/accelerator',
-        'devices/accelerator-worker',
-        'devices/embedding-model',
-        'models/onnx-writer',
-        'models/onnx-scan',
-        'models/file-names',
-        'models/json-config',
-        'devices/ngram-runner',
-        'devices/provider-probe',
-        'base/fresh-build',
-        'base/installed-release',
-        'base/no-telemetry',
-        ...readdirSync(new URL('inference', SOURCE_URL)).map((file) => `inference/${basename(file, '.ts')}`),
-      ]) {
-        const source = await readFile(new URL(`${name}.ts`, SOURCE_URL), 'utf8');
-        const { outputText } = ts.transpileModule(source, {
-          compilerOptions: {
-            module: ts.ModuleKind.ESNext,
-            target: ts.ScriptTarget.ES2023,
-            verbatimModuleSyntax: true,
-            rewriteRelativeImportExtensions: true,
-          },
-        });
-        await writeFile(join(compiled, `${name}.js`), outputText);
-      }
-      const url = pathToFileURL(join(compiled, 'devices/accelerator.js'));
+      const url = findProgram('devices/accelerator');
       const outcome = await inferInProcess([], url, modelPath, 'cpu', {});
       expectEmbedding(outcome, 'cpu');
     });

@@ -389,8 +389,7 @@ describe('the devices of a live node', function () {
       const { answer, provider, error, computedUs } = await infer({});
       expect([provider, error]).to.deep.equal(['cpu', '']);
       expect(Number.isSafeInteger(computedUs)).to.equal(true);
-      const sent = JSON.parse(Buffer.from(contents.get(answer!)!).toString()) as { model: string };
-      expect(sent.model).to.equal('near');
+      expect(decodeAnswer(contents.get(answer!)!).model).to.equal('near');
       const gone = await infer({ prompt: { ...prompt, hash: hashBytes('gone') } });
       expect(inEnglish([gone.answer, gone.error])).to.deep.equal([
         null,

@@ -103,7 +103,7 @@ describe('the stored format of a live node', () => {
       writeFileSync(file, '{"format":1,"bootCount":7,"bootNumber":9000}');
       expect(recordBoot(folder, 0)).to.deep.equal({ count: 8, number: 9_001 });
       const fields = JSON.parse(read(file));
-      expect(fields).to.include({ format: 7, version: VERSION, boots: 8 });
+      expect(fields).to.include({ format: 8, version: VERSION, boots: 8 });
       // 0.1.0 requires an integer here before it opens the log, and prints any other value.
       expect(fields.bootCount).to.be.a('string').that.includes('needs Watershed 0.2.0 or later');
       expect(recordBoot(folder, 0).count).to.equal(9);
@@ -112,9 +112,9 @@ describe('the stored format of a live node', () => {
 
   describe('of a later release', () => {
     for (const [name, text, advice] of [
-      ['records.log', 'watershed records 8\nanything\n', 'the later release'],
+      ['records.log', 'watershed records 9\nanything\n', 'the later release'],
       ['records.log', 'watershed records 12 compressed', 'the later release'],
-      ['boot-count.json', '{"format":8,"version":"0.7.0","boots":1}', 'Watershed 0.7.0 or later'],
+      ['boot-count.json', '{"format":9,"version":"0.8.0","boots":1}', 'Watershed 0.8.0 or later'],
     ] as const)
       it(`is refused by node and launcher, and no file changes: ${JSON.stringify(text)}`, async () => {
         const own = join(folder, 'nodes', 'france.gateway');
@@ -128,7 +128,7 @@ describe('the stored format of a live node', () => {
           (federation) => federation.stop(),
           (error) => error.message,
         );
-        expect(refusal).to.include(join(own, name)).and.include('reads only formats 1 to 7');
+        expect(refusal).to.include(join(own, name)).and.include('reads only formats 1 to 8');
         expect(snapshot()).to.deep.equal(before);
       });
 

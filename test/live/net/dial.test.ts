@@ -93,6 +93,7 @@ describe('dialling', function () {
         transports: ['websocket'],
         forceNew: true,
         agent: new PeerAgent(here, null) as never,
+        auth: { greeting: OWN_GREETING },
       });
       const words = await new Promise<unknown[]>((resolve) =>
         socket.emit('hello', challenge, (...proof: unknown[]) => resolve(proof)),

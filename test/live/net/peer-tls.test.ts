@@ -19,7 +19,7 @@ import { NO_ADDRESS } from '../../../core/schema/admission-documents.ts';
 import { AGENTS, FIND_OFFERS, REFUSED } from '../../../core/schema/kinds.ts';
 import { ephemeralIdentity, LiveIds, type Identity } from '../../../live/base/identity.ts';
 import { Contents } from '../../../live/devices/contents.ts';
-import { readGreeting } from '../../../live/net/greeting.ts';
+import { readGreeting, OWN_GREETING } from '../../../live/net/greeting.ts';
 import { dial } from '../../../live/net/link.ts';
 import { MAX_STRANGER_CONNECTIONS } from '../../../live/net/peer-guard.ts';
 import {
@@ -95,7 +95,7 @@ describe('mutual TLS between nodes', function () {
     return socket.on('error', () => undefined).resume();
   }
 
-  function openSocket(address: string, identity: Identity, greeting?: unknown) {
+  function openSocket(address: string, identity: Identity, greeting: unknown = OWN_GREETING) {
     const agent = new PeerAgent(identity, null) as never;
     const options = { transports: ['websocket'], reconnection: false, forceNew: true };
     const socket = io(address, { ...options, agent, auth: { greeting } });

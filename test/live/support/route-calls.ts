@@ -8,6 +8,7 @@ import { authorize } from '../../../live/base/signed-request.ts';
 import { ROUTES, type RouteRule } from '../../../live/http/access/route-policy.ts';
 import { PeerAgent } from '../../../live/net/peer-tls.ts';
 import type { Host } from '../hosts.ts';
+import { OWN_PROTOCOL_HEADER } from '../../../live/base/protocol.ts';
 
 const GUARDED = ROUTES.filter(({ allow }) => allow !== 'public');
 export const nameOf = ({ method, path }: Pick<RouteRule, 'path'> & { method: string }) =>
@@ -39,7 +40,11 @@ export function routeCalls(target: () => Target) {
       .replace(':number', '1')
       .replace(/[{}]/g, '')
       .replace(/[:*]\w+/g, gate.id);
-    const headers: Record<string, string> = { 'idempotency-key': randomUUID(), ...more };
+    const headers: Record<string, string> = {
+      'idempotency-key': randomUUID(),
+      ...OWN_PROTOCOL_HEADER,
+      ...more,
+    };
     if (token !== undefined) headers['authorization'] = `Bearer ${token}`;
     if (signer !== undefined) {
       const target = path.replace(/^\/v1\/members\/\w+(?=\/)/, '');

@@ -171,7 +171,7 @@ describe('a live federation with upstream servers', function () {
     server.script = (response) => response.write(events({ ...usage(17, 3), ...delta({ content: 'abc' }) }));
     await errorOf(askAs('cancelled', () => expect.fail('the client hangs up')));
     const billed = async () => {
-      await type('receipts --take --export ~/receipts.json --force --owner ~/ann --federation ~');
+      await type('receipts --fetch --export ~/receipts.json --force --owner ~/ann --federation ~');
       const { receipts } = JSON.parse(readFileSync(join(nodesFolder, 'receipts.json'), 'utf8')) as {
         receipts: Json[];
       };

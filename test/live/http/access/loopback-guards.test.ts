@@ -40,11 +40,8 @@ describe('the loopback listener', function () {
     });
   }
 
-  it('refuses a WebSocket with a foreign Origin or Host', async () => {
-    expect(await statusOf(SOCKET, UPGRADE)).to.equal(101);
-    expect(await statusOf(SOCKET, { ...UPGRADE, origin: 'https://other.example' })).to.equal(400);
-    const rebound = { host: 'other.example', origin: 'http://other.example' };
-    expect(await statusOf(SOCKET, { ...UPGRADE, ...rebound })).to.equal(400);
+  it('has no WebSocket', async () => {
+    expect(await statusOf(SOCKET, UPGRADE)).to.equal(404);
   });
 
   it("needs a key for the board, for vouches and for the members' reports", async () => {

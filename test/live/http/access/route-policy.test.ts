@@ -75,6 +75,7 @@ describe('the route policy of a node made by node init', function () {
       'bootNumber',
       'manifest',
       'hasPodChunks',
+      'protocol',
       'wallMs',
       'isGuarded',
     ]);

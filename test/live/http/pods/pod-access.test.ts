@@ -194,7 +194,7 @@ describe('pod access control over HTTP', function () {
     await until(async () => (await agents.look(agent)).state !== 'begun', 20_000);
     const { state, used, detail } = await agents.look(agent);
     expect([state, used]).to.deep.equal(['failed', []]);
-    expect(detail).to.match(/the reader lies where the policy of the pod allows nothing/);
+    expect(detail).to.match(/policy does not allow the reader/);
   });
 
   itLong('R6.2-1: the pod list is paginated on request, and complete otherwise', async () => {
