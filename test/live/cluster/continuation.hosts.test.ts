@@ -64,7 +64,7 @@ describe('R8.2-12: `appoint --recover`', function () {
       (await CURRENT.must(`appoint ${node} --recover ${as(number, a).join(' ')}`, { cwd: hosts.root }))
         .output;
     const first = await sign(2, 'd');
-    const [description] = /Continue the decision log.*may be missing.*upgraded/.exec(first)!;
+    const [description] = /Continue the decision log.*may be missing/.exec(first)!;
     expect(first).to.contain('Waiting for operator 1 to run: watershed appoint town/a --recover');
     expect(await sign(2, 'd')).to.contain('You have already signed this. 1 of 2 operators');
     await untilListed(a, /Waiting for signatures/);

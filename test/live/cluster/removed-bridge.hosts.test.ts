@@ -5,6 +5,7 @@ import { openIdentity } from '../../../live/base/identity.ts';
 import { statusOf } from '../../../live/host/status.ts';
 import { PeerAgent } from '../../../live/net/peer-tls.ts';
 import { admit, cli, eventually, Hosts, must, peer, type Cluster, type Host } from '../hosts.ts';
+import { OWN_PROTOCOL_HEADER } from '../../../live/base/protocol.ts';
 
 describe('a bridge that was removed by vote', function () {
   this.timeout(240_000);
@@ -34,7 +35,7 @@ describe('a bridge that was removed by vote', function () {
   async function isAccepted({ folder }: Host): Promise<boolean> {
     const agent = new PeerAgent(openIdentity(folder), madrid.id, false);
     const url = new URL(`https://127.0.0.1:${madrid.ports.peers}/v1/contents/${'a'.repeat(64)}`);
-    const { statusCode } = await sendRequest(url, { agent });
+    const { statusCode } = await sendRequest(url, { agent, headers: OWN_PROTOCOL_HEADER });
     agent.destroy();
     expect(statusCode).to.be.oneOf([401, 403]);
     return statusCode === 401;

@@ -15,7 +15,7 @@ function checkSpace(usedMB: number, ownerMB: number, maxPodBytes = 3e6): string 
 
 function problemsOf(given: Partial<PodUsage>): string {
   const space = { most: 1e9, used: 0, mostOfOneOwner: 0, maxPodBytes: 1e6 };
-  const usage = { limits: [], space, awaitingUpgrade: [], heapPercent: 0, ...given };
+  const usage = { limits: [], space, heapPercent: 0, ...given };
   const members = ['a', 'b'].map((name) => ({ name, report: { pods: { usage } } }));
   const problems = [...checkPodLimits({ members } as unknown as ClusterView)];
   return problems.map(({ severity, message, remedy }) => `${severity}: ${message} ${remedy}`).join('\n');
