@@ -289,7 +289,7 @@ function addCharter(step: GovernanceStep, document: GovernanceDocument, charter:
 function restore(
   step: GovernanceStep,
   key: string,
-  { document, wallUs, consensus, consensusAfter: consensusAfter, epoch, boot }: GovernanceRecord,
+  { document, wallUs, consensus, consensusAfter, epoch, boot }: GovernanceRecord,
 ): void {
   if (document?.charter) Object.assign(createGovernance(step, document.charter), { epoch, sinceBoot: boot });
   const [place, sort] = key.split('/');

@@ -36,7 +36,10 @@ function writeFields(shape: Shape, value: unknown, nameOf: (peer: Peer) => strin
       const fields = value as Record<string, unknown>;
       const json: Record<string, unknown> = {};
       const jsonNames = jsonNamesOf(shape);
-      shape.names.forEach((name, i) => {
+      // `sinceVersion` fields come last, so that the earlier fields keep their places.
+      shape.names.forEach((_, place) => {
+        const i = (place + shape.later) % shape.names.length;
+        const name = shape.names[i];
         const field = shape.shapes[i]!;
         json[jsonNames[i]] = write(field, fields[name], nameOf);
         if (field.tag === 'coded') Object.assign(json, field.coding.toJson(fields[name]).beside);

@@ -48,6 +48,11 @@ describe('a record that gains fields', () => {
       { seed: 1, runs: 200 },
     );
 
+  it('has its new fields last in JSON', () => {
+    const value = { id: 'a', tokens: 1, hours: null, cached: null, model: null };
+    expect(Object.keys(jsonOf(third as Shape, value) as object)).to.deep.equal(Object.keys(value));
+  });
+
   itProperty(
     'has values that survive encoding, and that an earlier reader refuses instead of misreading',
     valuesOf(third as Shape, pool) as fc.Arbitrary<Of<typeof third>>,

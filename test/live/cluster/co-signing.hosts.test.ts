@@ -68,7 +68,7 @@ describe('signing ledger entries and charters on the board', function () {
     check(await cli('ledger', 'sign', 'stale.json', ...as(bo)), 1, 'would replace the tariff');
   });
 
-  it('refuses an earlier charter that would cancel the tariff, whichever client submits it', async () => {
+  it('refuses an earlier charter that would cancel the tariff, on the board and as a file', async () => {
     check(await sign(bo, staleCharter), 1, 'would cancel the tariff');
     for (const key of [ann, bo]) await must('charter', 'charter.json', '--sign', ...as(key));
     check(await cli('charter', 'charter.json', '--sign', ...as(cy)), 1, 'would cancel the tariff');

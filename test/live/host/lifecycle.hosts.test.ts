@@ -13,6 +13,8 @@ import type { NodeStatus } from '../../../live/host/status.ts';
 import { PeerAgent } from '../../../live/net/peer-tls.ts';
 import { cli, eventually, Hosts, must, type Host } from '../hosts.ts';
 import { answer, ScriptedServer } from '../upstream/scripted-server.ts';
+import { PROTOCOL } from '../../../core/node/version.ts';
+import { UPGRADE_ADVICE } from '../../../live/net/greeting.ts';
 
 const CLI = fileURLToPath(new URL('../../../cli/watershed.js', import.meta.url));
 
@@ -168,20 +170,20 @@ describe('nodes that run from their own folders', function () {
     expect(statusAhead(12_000)).to.match(/warning: The clock of \S+ is 1\d s behind this machine's\. .*NTP/);
   });
 
-  it('report a member whose release has no wire version in common', async () => {
+  it('report a member that has another protocol', async () => {
     const socket = io(`https://127.0.0.1:${paris.ports.peers}`, {
       transports: ['websocket'],
       reconnection: false,
       forceNew: true,
       agent: new PeerAgent(readIdentity(lyon.folder), paris.id) as never,
-      auth: { greeting: { release: '9.0.0', wire: [8, 9] } },
+      auth: { greeting: { release: '9.0.0', protocol: PROTOCOL + 1 } },
     });
     const [{ message }] = await once(socket as never, 'connect_error');
-    expect(message).to.contain('cannot talk to release 9.0.0');
+    expect(message).to.contain('its release, 9.0.0, is refused');
     socket.disconnect();
     const problem = (await status(paris)).problems.find(({ area }) => area === 'release');
-    expect(problem?.message).to.contain('cannot talk to release 9.0.0');
-    expect(problem?.remedy).to.contain('Upgrade');
+    expect(problem?.message).to.contain('its release, 9.0.0, is refused');
+    expect(problem?.remedy).to.equal(UPGRADE_ADVICE);
   });
 
   it('stay ready after all the others have left, also after a restart', async () => {
