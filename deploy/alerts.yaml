@@ -200,4 +200,4 @@ groups:
         labels: { severity: info }
         annotations:
           summary: 'Nodes have run {{ $value }} different releases for a week.'
-          remedy: Upgrade the remaining nodes, one at a time.
+          remedy: Stop the remaining nodes, and start them on the newer release.

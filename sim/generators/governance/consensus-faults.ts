@@ -41,7 +41,7 @@ export function drawConsensusFaults(
         const { discussionUs, ballotUs } = tracks.find((track) => track.name === proposal.track)!;
         const endUs = proposal.atUs + discussionUs + ballotUs;
         const isInTime = endUs - ballotUs > fromUs && endUs < untilUs - SECOND_US;
-        return isInTime ? [{ endUs, ballotUs, validators: validators, clusters: [...new Set(members)] }] : [];
+        return isInTime ? [{ endUs, ballotUs, validators, clusters: [...new Set(members)] }] : [];
       });
     },
   );

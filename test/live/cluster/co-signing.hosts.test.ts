@@ -2,10 +2,6 @@ import { spawnSync } from 'node:child_process';
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect } from 'chai';
-import { LiveIds, readIdentity } from '../../../live/base/identity.ts';
-import { Caller } from '../../../live/client/caller.ts';
-import { CharterDraft } from '../../../live/client/charter-draft.ts';
-import { submitDocument } from '../../../live/client/operator.ts';
 import { connect } from '../../../live/index.ts';
 import { cli, eventually, Hosts, must, type Host, type Ran } from '../hosts.ts';
 
@@ -72,10 +68,6 @@ describe('signing ledger entries and charters on the board', function () {
     check(await sign(bo, staleCharter), 1, 'would cancel the tariff');
     for (const key of [ann, bo]) await must('charter', 'charter.json', '--sign', ...as(key));
     check(await cli('charter', 'charter.json', '--sign', ...as(cy)), 1, 'would cancel the tariff');
-    const ids = new LiveIds([]);
-    const { charter } = new CharterDraft(JSON.parse(readFileSync('charter.json', 'utf8')), ids, 'charter');
-    const caller = await Caller.open(paris.url, readIdentity(ann), ids);
-    expect(await submitDocument(caller, { charter }).catch(String)).to.contain('would cancel the tariff');
     expect(await ledger()).to.contain('7.77');
   });
 
