@@ -61,7 +61,7 @@ describe('forged documents', function () {
     const simulation = simulate(scenario, { watchers: [{ onSent }] });
     expect([...faults]).to.include.members([
       'the key does not belong to an operator',
-      'a document must contain exactly one entry',
+      'too few operators have signed it',
     ]);
     expect(faults.size).to.be.greaterThan(20);
     expect(faults.has(''), 'a document was accepted').to.equal(false);
