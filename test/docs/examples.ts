@@ -44,8 +44,9 @@ export function listCommands(
     return [...script.replaceAll('\\\n', ' ').matchAll(pattern)].map(([, line]) => ({
       page,
       words: (line!.match(/'[^']*'|"[^"]*"|\S+/g) ?? [])
-        .map((word) => word.replace(/^\[|\]$|…$/g, '').replace(/^(['"])(.*)\1$/, '$2'))
-        .filter((word) => word !== ''),
+        .map((word) => word.replace(/^\[|\]$|…$/g, ''))
+        .filter((word) => word !== '')
+        .map((word) => word.replace(/^(['"])(.*)\1$/, '$2')),
     }));
   });
 }

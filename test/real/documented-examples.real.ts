@@ -66,7 +66,9 @@ describe(`the manual of release ${LATEST}`, function () {
   });
 
   it('has example scenarios that still run with the extensions beside them', async () => {
-    const files = filesIn('examples', /\.yaml$/).filter((file) => scenarioNameIn(readFileSync(file, 'utf8')));
+    const files = filesIn('examples', /\.yaml$/).filter((file) =>
+      /^scenario:/m.test(readFileSync(file, 'utf8')),
+    );
     expect(files).to.have.length.above(15);
     for (const file of files) {
       const beside = filesIn('examples', /\.ts$|metrics\.mjs$/).filter(

@@ -35,7 +35,10 @@ describe(`a folder of watershed live ${RELEASE_0_2.version}`, function () {
   /** Runs the federation until a request has crossed and the pod is read. Returns what an upgrade must not change. */
   async function visit(release: Release, ...commands: string[]): Promise<object> {
     const shell = { cwd, env: { WATERSHED_OWNER: 'owner', WATERSHED_AT: 'live' } };
-    const live = release.start('live dated.yaml --dir live --port 0', shell);
+    const live = release.start(
+      `live dated.yaml ${release === CURRENT ? '--federation' : '--dir'} live --port 0`,
+      shell,
+    );
     try {
       await live.waitFor('Ctrl-C');
       const [url] = readGatewayUrls(join(cwd, 'live'))!;

@@ -81,7 +81,7 @@ describe('the stored format of a live node', () => {
           expect(readDocument(ids, disk!, document), `a document of ${feature}`).not.to.equal(null);
         }
         log.append(write('new'));
-        const upgraded = sample(format).replace('watershed records 1\n', 'watershed records 7\n');
+        const upgraded = sample(format).replace('watershed records 1\n', 'watershed records 8\n');
         expect(read().slice(0, upgraded.length)).to.equal(upgraded);
         expect(new RecordLog(path, ids).records).to.deep.equal(log.records);
         expect(listDamagedLogs(folder)).to.deep.equal([]);

@@ -16,6 +16,7 @@ import {
   withFaults,
 } from '../support/faulty-world.ts';
 import { countRefusals } from '../../support/rig.ts';
+import { PROTOCOL } from '../../../core/node/version.ts';
 
 const BUSY: ResolvedFault[] = [
   { kind: 'crash', point: 'before-ack', ...at(10, 14) },
@@ -218,7 +219,11 @@ describe('node fault injection', () => {
     const { world } = runUntil(withFaults(...BUSY), 60);
     for (const { faults, offBy, clock, speedPpm, wireVersion } of world.machines) {
       expect([faults.length, offBy.size, clock.driftPpm, speedPpm, wireVersion]).to.deep.equal([
-        0, 0, 0, 1e6, 1,
+        0,
+        0,
+        0,
+        1e6,
+        PROTOCOL,
       ]);
     }
     for (const { kind, armed, fired, affected } of world.faults.counts)
