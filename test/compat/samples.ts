@@ -39,7 +39,7 @@ export function hasSample(commit: Commit, name: string): boolean {
 }
 
 /** Names that exist only for earlier programs or nodes. The changelog lists them with their replacements. */
-const REMOVED = /^\.pods\.(unknown|usage\.awaitingUpgrade)\b/;
+const REMOVED = /^\.pods\.(unknown|usage\.awaitingUpgrade)\b|^\.pending\[\]\.terms\.entry\.(?!spending)/;
 
 /** Returns the lines of a list of the latest release's interfaces, without comments. */
 export function readOffered(name: string): string[] {

@@ -6,7 +6,18 @@ import { join } from 'node:path';
 import { expect } from 'chai';
 import { ROOT } from '../support/repository.ts';
 
-const FOLDERS = ['core', 'formats', 'migrations', 'sim', 'live', 'viz', 'cli', 'scenarios', 'examples'];
+const FOLDERS = [
+  'core',
+  'formats',
+  'library',
+  'migrations',
+  'sim',
+  'live',
+  'viz',
+  'cli',
+  'scenarios',
+  'examples',
+];
 const FILES = [
   'index.ts',
   'package.json',
