@@ -53,6 +53,7 @@ import { TimersCheck } from './runtime/timers.ts';
 import { LookupResultsCheck } from './discovery/lookup-results.ts';
 import { FairSharesCheck } from './requests/fair-shares.ts';
 import { SpareCapacityCheck } from './requests/spare-capacity.ts';
+import { RejectionCodesCheck } from './requests/error-codes.ts';
 import { BridgeSessionsCheck } from './federation/bridge-sessions.ts';
 import { LevelEvidenceCheck } from './trust/level-evidence.ts';
 import { LevelAssignmentCheck } from './trust/level-assignment.ts';
@@ -85,6 +86,7 @@ import { CanaryEvidenceCheck } from './models/canary-evidence.ts';
 import { CanaryRolloutCheck } from './models/canary-rollout.ts';
 import { ChunkServingCheck } from './models/chunk-serving.ts';
 import { VersionUpgradeCheck } from './models/version-upgrade.ts';
+import { ModelOperatorOrdersCheck } from './models/operator-orders.ts';
 import { DuplicateExecutionCheck } from './requests/duplicate-execution.ts';
 import { LookupCacheCheck } from './discovery/lookup-cache.ts';
 import { RateLimitsCheck } from './runtime/rate-limits.ts';
@@ -134,6 +136,7 @@ const CLASSES = [
   SingleOutcomeCheck,
   RejectionCauseCheck,
   ForwardingCheck,
+  RejectionCodesCheck,
   RequestedTrustCheck,
   RequiredTrustCheck,
   DemotionCheck,
@@ -218,6 +221,7 @@ const CLASSES = [
   CanaryRolloutCheck,
   ChunkServingCheck,
   VersionUpgradeCheck,
+  ModelOperatorOrdersCheck,
   DecisionAgreementCheck,
   BallotCountCheck,
   MajorityRuleCheck,

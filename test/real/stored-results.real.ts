@@ -122,7 +122,7 @@ for (const commit of COMMITS)
           expectColumns('columns-aggregate.txt', 'years');
           expectKept(listFields(JSON.parse(read('aggregate.json'))), listFields(JSON.parse(years.out)));
           const sweep = await must(
-            `${JSON.parse(read('study/study.json')).command.join(' ')} --out sweep --jobs 1`,
+            `${JSON.parse(read('study/study.json')).command.join(' ').replace('two-choices', 'least-work')} --out sweep --jobs 1`,
           );
           expectColumns('columns-study.txt', 'sweep');
           const fieldsOf = (text: string) =>

@@ -15,3 +15,9 @@ export function mayHaveExhaustedVerification(
 ): boolean {
   return hadAdversary(world, isSelected, ['record-forger', 'peering-forger', 'document-forger']);
 }
+
+/** Members believe the trust levels that index nodes report to them, so a forging index node can lower any of them. */
+export function hasForgingIndex(world: World, cluster: number): boolean {
+  const isIndex = (one: Machine): boolean => one.cluster === cluster && one.spec.types.includes('index');
+  return hadAdversary(world, isIndex, ['document-forger']);
+}

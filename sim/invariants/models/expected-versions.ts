@@ -12,6 +12,8 @@ import { ownLevelOf } from '../trust/attested-trust.ts';
 export const REVIEW_US = 3 * SECOND_US;
 /** The state of a version in accelerator memory, as numbered in the core. */
 const LOADED = 1;
+/** Wire codes of model orders. */
+export const PULL = 0;
 export const REMOVE = 1;
 export const CHECK = 2;
 export const UPDATE = 3;

@@ -46,9 +46,9 @@ describe('the fuzz report', function () {
     expect(stdout.split('\n').filter(({ length }) => length > 80)).to.deep.equal([]);
   });
 
-  it('counts a renamed check under both names in --json', () => {
+  it('counts the seeds that evaluated each internal check in --json', () => {
     const { internalChecks } = JSON.parse(watershed(`${FUZZ} --json`, 'never: []').stdout).campaigns[0];
-    expect(internalChecks).to.include({ 'monotonic-clocks': 2, 'clocks-steady': 2 });
+    expect(internalChecks).to.include({ 'monotonic-clocks': 2 });
   });
 
   itLong('is vacuous if no seed evaluates an invariant of expect.always', () => {

@@ -93,6 +93,7 @@ const IDLE = [
   'pulls-proceed',
   'model-chunk-serving',
   'versions-followed',
+  'model-orders-kept',
   'one-decision',
   'ballots-counted',
   'majority-rule',

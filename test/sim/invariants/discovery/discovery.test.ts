@@ -25,6 +25,7 @@ import { BridgeSessionsCheck } from '../../../../sim/invariants/federation/bridg
 import { LookupResultsCheck } from '../../../../sim/invariants/discovery/lookup-results.ts';
 import type { Invariant } from '../../../../sim/invariants/support/invariant.ts';
 import { LevelEvidenceCheck } from '../../../../sim/invariants/trust/level-evidence.ts';
+import { RejectionCodesCheck } from '../../../../sim/invariants/requests/error-codes.ts';
 import { RejectionCauseCheck } from '../../../../sim/invariants/requests/rejection-cause.ts';
 import { envelopeOf } from '../../../support/rig.ts';
 import { FRANCE_COMPUTE, FRANCE_FRONT, sent, createStage, US_COMPUTE, US_FRONT } from '../stage.ts';
@@ -158,6 +159,55 @@ describe('lookup-results for directory removals', () => {
     expect(reported(invariant)[0]).to.match(
       /removes france\/compute from its directory although it had a heartbeat 1000 µs ago/,
     );
+  });
+});
+
+describe('refusals-true', () => {
+  const refuse = (body: object): string[] => {
+    const { world, lineage, unrestricted } = createStage();
+    const invariant = new RejectionCodesCheck(lineage);
+    const refused = { code: 3, retryAfterUs: 1, rejected: [], ...body };
+    invariant.onSent(
+      world,
+      sent(unrestricted, { kind: REFUSED, from: FRANCE_FRONT, to: unrestricted.user, body: refused }),
+    );
+    expect(invariant.checked).to.equal(1);
+    return reported(invariant);
+  };
+  const rejected = (...reasons: number[]) =>
+    reasons.map((reason) => ({ peer: FRANCE_COMPUTE, cluster: 'france', reason }));
+
+  it('detects a code that contradicts its reasons, a false reason and a missing retry delay', () => {
+    expect(refuse({ rejected: rejected(4, 5) })).to.deep.equal([]);
+    expect(refuse({ code: 2, retryAfterUs: 0, rejected: rejected(4, 5) })[0]).to.match(
+      /code 2, .* imply code 3/,
+    );
+    expect(refuse({ code: 6, retryAfterUs: 0, rejected: rejected(3) })[0]).to.match(
+      /for the trust level of france/,
+    );
+    expect(refuse({ retryAfterUs: 0 })[0]).to.match(/with code 3 and an inconsistent retry delay of 0 µs/);
+  });
+
+  it('detects a compute node that rejects a request for a false reason', () => {
+    const { world, lineage, unrestricted } = createStage();
+    const invariant = new RejectionCodesCheck(lineage);
+    const way = { from: US_FRONT, to: US_COMPUTE };
+    invariant.onHandled(world, sent(unrestricted, { kind: RUN, ...way, body: unrestricted.want }));
+    const back = { kind: REFUSED, from: US_COMPUTE, to: US_FRONT };
+    invariant.onSent(world, sent(unrestricted, { ...back, body: { code: 3, rejected: [] } }));
+    expect(reported(invariant)[0]).to.match(
+      /us-east\/compute rejects it as overloaded, although it has room/,
+    );
+    invariant.onSent(world, sent(unrestricted, { ...back, body: { code: 4, rejected: [] } }));
+    expect(reported(invariant)[1]).to.match(
+      /us-east\/compute rejects it as too late, although there is time/,
+    );
+    // Another queued request may expire at the same moment.
+    const other = world.users.requests.find(
+      ({ user, n }) => user !== unrestricted.user || n !== unrestricted.n,
+    )!;
+    invariant.onSent(world, sent(other, { ...back, body: { code: 4, rejected: [] } }));
+    expect(invariant.violated).to.equal(2);
   });
 });
 

@@ -3,6 +3,7 @@ import { ACCELERATOR, DISK, KEYS } from '../../../../core/kernel/peers.ts';
 import { SECOND_US } from '../../../../core/kernel/time.ts';
 import * as kinds from '../../../../core/schema/kinds.ts';
 import { recordOf } from '../../../../core/schema/disk-records.ts';
+import { ORDER_CHECK, ORDER_REMOVE } from '../../../../core/schema/model-bodies.ts';
 import {
   heldKey,
   modelRecordOf,
@@ -12,6 +13,7 @@ import {
 import { Lineage } from '../../../../sim/checks/lineage.ts';
 import { ChunkServingCheck } from '../../../../sim/invariants/models/chunk-serving.ts';
 import type { Invariant } from '../../../../sim/invariants/support/invariant.ts';
+import { ModelOperatorOrdersCheck } from '../../../../sim/invariants/models/operator-orders.ts';
 import { VersionUpgradeCheck } from '../../../../sim/invariants/models/version-upgrade.ts';
 import { CanaryEvidenceCheck } from '../../../../sim/invariants/models/canary-evidence.ts';
 import { CanaryRolloutCheck } from '../../../../sim/invariants/models/canary-rollout.ts';
@@ -68,6 +70,24 @@ describe('rollout invariants', () => {
     expect(say(kinds.HOLDER, { id: one, isWhole: false })).to.match(/^wrongly denies/);
     machine.node.config = { ...machine.node.config, attestations: [] };
     expect(say(kinds.HOLDER, { id: one, isWhole: false })).to.equal('');
+  });
+
+  it('model-orders-kept detects rejected or unanswered orders, and a promise to keep a copy being removed', () => {
+    const { one, say, hear, wait } = setScene(new ModelOperatorOrdersCheck(new Lineage()));
+    const state = { installed: { id: one }, latest: { id: one } };
+    const order = (which: number): void => hear(kinds.MODEL, { order: which, model: 'm' });
+    const promise = (): string => {
+      hear(kinds.FIND_HOLDERS, { id: one, isToKeep: true });
+      return say(kinds.HOLDER, { id: one, isWhole: true, keeps: true });
+    };
+    order(ORDER_CHECK);
+    expect(say(kinds.MODEL_STATE, state) + promise()).to.equal('');
+    order(ORDER_CHECK);
+    expect(say(kinds.REFUSED, {})).to.equal('rejects an order for m without cause');
+    order(ORDER_REMOVE);
+    expect(promise()).to.match(/^promises to keep a copy that it lacks or is about to remove/);
+    expect(wait(8)).to.equal('does not answer an order about m');
+    expect(say(kinds.MODEL_STATE, state)).to.match(/no node in eu\/fr has confirmed a copy$/);
   });
 
   it('versions-followed detects a node that hides its model, fails to upgrade or keeps a bad version', () => {

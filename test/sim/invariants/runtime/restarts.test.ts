@@ -10,12 +10,15 @@ import {
   LOADED,
   NOTE_READY,
   NOTED,
+  REFUSED,
   RUN,
   STORE,
 } from '../../../../core/schema/kinds.ts';
 import type { Search } from '../../../../core/requests/search-state.ts';
+import { REJECTED_BUSY } from '../../../../core/schema/outcomes.ts';
 import type { Invariant } from '../../../../sim/invariants/support/invariant.ts';
 import { LookupCacheCheck } from '../../../../sim/invariants/discovery/lookup-cache.ts';
+import { RejectionCodesCheck } from '../../../../sim/invariants/requests/error-codes.ts';
 import { RestartRecoveryCheck } from '../../../../sim/invariants/runtime/restart-recovery.ts';
 import { envelopeOf } from '../../../support/rig.ts';
 import type { TestEnvelope } from '../../../support/test-envelope.ts';
@@ -73,6 +76,30 @@ describe('invariants for cached and persisted state', () => {
     expect(choose()[0]).to.match(/knows that the node is no longer a member/);
     world.nowUs += world.scenario.parameters.recallUs + 1_000_000;
     expect(choose()[0]).to.match(/from a result cached 601000000 µs ago/);
+  });
+
+  it('refusals-true detects a retry delay longer than the shortest one that a node returned', () => {
+    const stage = createStage();
+    const { world, lineage, unrestricted } = stage;
+    const invariant = new RejectionCodesCheck(lineage);
+    const rejected = [{ peer: FRANCE_COMPUTE, cluster: 'france', reason: REJECTED_BUSY }];
+    const refuse = (from: number, to: number, retryAfterUs: number): void => {
+      const envelope = sent(unrestricted, {
+        kind: REFUSED,
+        from,
+        to,
+        body: { code: 3, retryAfterUs, rejected: rejected, detail: '' },
+      });
+      if (to === unrestricted.user) invariant.onSent(world, envelope);
+      else invariant.onHandled(world, envelope);
+    };
+    hold(stage, FRANCE_COMPUTE);
+    refuse(FRANCE_COMPUTE, FRANCE_FRONT, 9_000_000);
+    refuse(FRANCE_COMPUTE, FRANCE_FRONT, 4_000_000);
+    refuse(FRANCE_FRONT, unrestricted.user, 4_000_000);
+    expect(reported(invariant)).to.deep.equal([]);
+    refuse(FRANCE_FRONT, unrestricted.user, 9_000_000);
+    expect(reported(invariant)[0]).to.match(/delay of 9000000 µs, although a node has room in 4000000 µs/);
   });
 
   it('lookup-cache-fallback detects a lookup sent to an index node that has just timed out', () => {
