@@ -155,7 +155,7 @@ describe('upgrading a pilot', function () {
     expect(await readLedger()).to.deep.equal(before);
     expect(await type(paris, 'pod read diary')).to.equal('Dear diary');
     expect((await CURRENT.run('account --owner lou', pilot.at(paris))).output).to.contain('stolen');
-    await type(paris, `ledger unlock ${lou}`);
+    await type(paris, `ledger unlock ${lou} --reason found`);
     expect(await type(paris, 'account --owner lou')).not.to.contain('stolen');
     // A client of 0.6.0 cannot read new kinds of entry, and must not show a balance without them.
     await type(paris, `ledger refund ${user} 5EUR --yes`);
