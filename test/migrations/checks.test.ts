@@ -8,7 +8,7 @@ describe('the names of checks that no longer exist', () => {
       `scenario: old
 about: Names a retired check.
 duration: 10s
-regions: { eu/fr: { latitude: 48, longitude: 2 } }
+regions: { eu/fr: { label: France, latitude: 48, longitude: 2 } }
 clusters: { town: { region: eu/fr, nodes: { door: { types: [gateway, index] } } } }
 expect: { always: [one-outcome, member-probing] }
 `,

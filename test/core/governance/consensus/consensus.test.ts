@@ -26,9 +26,9 @@ const QUIET: ConsensusInput = {
 };
 
 function hearAll(before: ConsensusState, round: number): ConsensusState {
-  let closing = before;
-  for (const operator of [1, 2]) closing = addRecoveryAnswer(closing, operator, round);
-  return advanceHeight(closing, QUIET, 0).consensus;
+  let consensus = before;
+  for (const operator of [1, 2]) consensus = addRecoveryAnswer(consensus, operator, round);
+  return advanceHeight(consensus, QUIET, 0).consensus;
 }
 
 describe('validator consensus (R8.2-5)', () => {
@@ -45,7 +45,7 @@ describe('validator consensus (R8.2-5)', () => {
 
   it('is idle while there is nothing to decide', () => {
     const { consensus, ask, wakeAtUs } = advanceHeight(beginHeight(1, 0), QUIET, 0);
-    expect({ closing: consensus, ask, wakeAtUs }).to.deep.equal({
+    expect({ consensus: consensus, ask, wakeAtUs }).to.deep.equal({
       consensus: beginHeight(1, 0),
       ask: [],
       wakeAtUs: Number.MAX_SAFE_INTEGER,
@@ -75,8 +75,8 @@ describe('a validator that has lost its state (R8.2-5)', () => {
     const vote = { chain: 'chain', height: 1, round: 0, isPrecommit: false, entry: 'one', signature: '' };
     const votes = [1, 2].map((operator) => ({ ...vote, operator }));
     const received = hearAll(beginHeight(1, null), 0);
-    const closing = [1, 2].reduce((before, operator) => addRecoveryAnswer(before, operator, 2), received);
-    const recovered = advanceHeight(closing, { ...QUIET, votes }, 0).consensus;
+    const consensus = [1, 2].reduce((before, operator) => addRecoveryAnswer(before, operator, 2), received);
+    const recovered = advanceHeight(consensus, { ...QUIET, votes }, 0).consensus;
     expect(recovered.locked).to.deep.equal({ entry: 'one', round: 0 });
   });
 

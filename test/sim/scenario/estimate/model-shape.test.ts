@@ -133,7 +133,7 @@ describe('an estimated server', () => {
 
   it('lists what would fit if the model does not', () => {
     expect(() => checkServer(llamaServer('Llama-3.1-70B', 'l40s', 1))).to.throw(
-      /141 GB[^]*l40s --gpus 4 --precision bf16\n.*l40s --gpus 2 --precision fp8\n.*int4\n.*b200 --gpus 1/,
+      /141\.\d+ GB[^]*l40s --gpus 4 --precision bf16\n.*l40s --gpus 2 --precision fp8\n.*int4\n.*b200 --gpus 1/,
     );
   });
 
