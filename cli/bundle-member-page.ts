@@ -58,6 +58,8 @@ export async function bundleMemberPage(): Promise<void> {
     legalComments: 'none',
     logLevel: 'warning',
     metafile: true,
+    // The page reads only Unicode text, for which the browser's own decoder suffices.
+    alias: { '@exodus/bytes/encoding-lite.js': '@exodus/bytes/encoding-browser.js' },
     plugins: [FOR_BROWSERS],
   });
   const outputs = Object.values(metafile.outputs);
