@@ -152,7 +152,7 @@ describe('the member page with many files @browser', function () {
     await see(page, 'The download is complete');
     expect(Object.keys(files).filter((path) => path.startsWith('files/'))).to.have.length(total);
     expect(Buffer.from(files['files/Trip/day 1/IMG_2.jpg']).toString()).to.equal('edited');
-    expect(Buffer.from(files['ledger.json']).toString()).to.contain('"entry": "invitation ');
+    expect(Buffer.from(files['ledger.json']).toString()).to.contain('"invitation": {');
     const { out } = await must('takeout', at('takeout'), '--json', ...asMember);
     expect(JSON.parse(out).files).to.equal(total);
     await press(page, 'Delete all my files');
