@@ -8,9 +8,9 @@ import { createHash, X509Certificate } from 'node:crypto';
 import http, { type IncomingMessage } from 'node:http';
 import https, { type RequestOptions } from 'node:https';
 import net from 'node:net';
+import { Readable } from 'node:stream';
 import { once } from 'node:events';
 import { connect } from 'node:tls';
-import type { Agent } from 'undici';
 import { pinOf } from './gateway-invitation.ts';
 import { FINAL_REFUSAL, TEMPORARY_REFUSAL, unanswered, type CallOutcome } from './call-outcome.ts';
 import { OWN_PROTOCOL_HEADER } from './protocol.ts';
@@ -26,6 +26,7 @@ net.setDefaultAutoSelectFamilyAttemptTimeout(
 const FETCH_SILENT_MS = 300_000;
 const ANY_ORIGIN = '*';
 const CERTIFICATE = /-----BEGIN CERTIFICATE-----[^-]+-----END CERTIFICATE-----/g;
+const BODILESS: readonly number[] = [204, 205, 304];
 const MAX_ERROR_PAGE_BYTES = 64 * 1024;
 const CERTIFICATE_ERRORS = /SELF_SIGNED|UNABLE_TO_VERIFY_LEAF|UNABLE_TO_GET_ISSUER/;
 
@@ -33,8 +34,6 @@ const CERTIFICATE_ERRORS = /SELF_SIGNED|UNABLE_TO_VERIFY_LEAF|UNABLE_TO_GET_ISSU
 const trusted = new Map<string, string[]>();
 /** The PEM certificates that have matched an invitation, by hash. */
 const pinned = new Map<string, string>();
-/** By the certificates that they trust. */
-const agents = new Map<string, Agent>();
 
 export interface ClientRequest {
   readonly method?: string;
@@ -145,8 +144,9 @@ export async function clientFetch(
   const url = new URL(target);
   const ca = url.protocol === 'https:' ? (trusted.get(url.origin) ?? trusted.get(ANY_ORIGIN)) : undefined;
   try {
-    const dispatcher = await findAgent(url, ca, silentMs, init.signal);
-    const response = await fetch(url, { ...init, dispatcher } as RequestInit);
+    const response = await (ca === undefined && pinOf(url) === undefined && silentMs < FETCH_SILENT_MS
+      ? fetch(url, init as RequestInit)
+      : fetchTrusting(ca, url, init));
     return init.isThirdParty === true ? response : await translateProxyError(response, init);
   } catch (error) {
     const { cause } = error as { cause?: NodeJS.ErrnoException };
@@ -156,26 +156,6 @@ export async function clientFetch(
       cause.message = `its certificate is not valid for ${url.hostname} (${cause.message}); use a name that it lists in the URL, or ask the server's operator for a matching certificate`;
     throw error;
   }
-}
-
-/** Returns an agent with the certificates and the timeouts for a request, or undefined if those of `fetch` suffice. */
-async function findAgent(
-  url: URL,
-  given: string[] | undefined,
-  silentMs: number,
-  signal?: AbortSignal,
-): Promise<Agent | undefined> {
-  const pin = await fetchPinnedCertificate(url, signal).catch((cause: unknown) => {
-    throw signal?.aborted ? signal.reason : new Error('fetch failed', { cause });
-  });
-  const ca = pin ?? given;
-  if (ca === undefined && silentMs < FETCH_SILENT_MS) return undefined;
-  const undici = await import('undici');
-  // The caller's signal ends a request that is silent for too long.
-  const options = { connect: ca === undefined ? {} : { ca }, headersTimeout: 0, bodyTimeout: 0 };
-  const key = String(ca);
-  if (!agents.has(key)) agents.set(key, new undici.Agent(options));
-  return agents.get(key);
 }
 
 /**
@@ -211,6 +191,27 @@ export async function createFetcher(proxies: Proxies): Promise<Fetcher> {
   // Most proxies allow tunnels only to port 443, so plain HTTP is forwarded instead.
   const dispatcher = new undici.EnvHttpProxyAgent({ ...proxies, proxyTunnel: false });
   return (url, init) => fetch(url, { ...init, dispatcher } as unknown as RequestInit);
+}
+
+/**
+ * Sends a request with its own certificates and no timeout. `fetch` with an undici Agent is unsuitable: it follows redirects
+ * away from the trusted server, refuses the ports that browsers block, and doubles the time of a short command.
+ */
+async function fetchTrusting(given: string[] | undefined, url: URL, init: ClientRequest): Promise<Response> {
+  try {
+    const ca = (await fetchPinnedCertificate(url, init.signal)) ?? given;
+    const answer = await sendRequest(url, { ...init, ca });
+    const status = answer.statusCode!;
+    if (status > 599) {
+      answer.destroy();
+      throw new Error(`invalid HTTP status ${status}`);
+    }
+    const headers = Object.entries(answer.headers).map(([name, value]) => [name, String(value)]);
+    const stream = BODILESS.includes(status) ? void answer.resume() : Readable.toWeb(answer);
+    return new Response(stream as ReadableStream, { status, headers } as ResponseInit);
+  } catch (cause) {
+    throw init.signal?.aborted ? init.signal.reason : new Error('fetch failed', { cause });
+  }
 }
 
 export interface Answer {
