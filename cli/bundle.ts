@@ -8,10 +8,10 @@ import { build, type Plugin } from 'esbuild';
 const ENTRIES = ['cli/start', 'index', 'sim/study/worker', 'sim/run/part-thread', 'viz/rerun-worker'];
 
 /**
- * Packages that consist of many files. The others are loaded from node_modules, including those that generate randomness,
- * whose version must be the same in the library and the command line.
+ * Packages that consist of many files, or that every command loads. The others come from node_modules, including those that
+ * generate randomness, whose version must be the same in the library and the command line.
  */
-const INLINED = /^(zod|yaml)$/;
+const INLINED = /^(zod|yaml|fast-string-width|fast-wrap-ansi|@exodus\/bytes\/.*)$/;
 
 const COMMON = {
   bundle: true,

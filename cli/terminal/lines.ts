@@ -1,7 +1,7 @@
 /** Formats and prints terminal output in 80 columns. */
 
-import stringWidth from 'string-width';
-import wrapAnsi from 'wrap-ansi';
+import stringWidth from 'fast-string-width';
+import { wrapAnsi } from 'fast-wrap-ansi';
 
 export { quoteForShell } from '../../formats/shell.ts';
 
