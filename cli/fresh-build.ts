@@ -1,4 +1,4 @@
-/** Tells whether a checkout's build matches its source.  */
+/** Tells whether a checkout's build matches its source. */
 import { createHash } from 'node:crypto';
 import { readdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';
 

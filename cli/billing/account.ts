@@ -72,7 +72,7 @@ class Subscriber extends AccountClient {
     this.identity = identity;
   }
 
-  /** Reads all pages of the account's receipts and bills.  */
+  /** Reads all pages of the account's receipts and bills. */
   async readReceipts(): Promise<Record<string, unknown>> {
     const pages: Record<string, unknown>[] = [];
     for (let from: unknown = 0; typeof from === 'number'; from = pages.at(-1)!['next'])
@@ -347,7 +347,7 @@ interface ReceiptsOptions extends AccountOptions {
 }
 
 async function showReceipts(options: ReceiptsOptions): Promise<number> {
-  const { export: file, fetch: take, force } = options;
+  const { export: file, fetch, force } = options;
   if (file !== undefined) checkOutput(file, force);
   const subscriber = new Subscriber(options);
   const { ids } = subscriber;
@@ -358,7 +358,7 @@ async function showReceipts(options: ReceiptsOptions): Promise<number> {
   const answers = reported.receipts.filter((one) => !isStorageUse(one));
   const ownIds = new Set(own.map(({ id }) => id));
   const missing = answers.filter(({ id }) => !ownIds.has(id));
-  if (take === true) {
+  if (fetch === true) {
     receipts.keep(missing);
     own = receipts.all();
   }
@@ -369,8 +369,8 @@ async function showReceipts(options: ReceiptsOptions): Promise<number> {
       incomplete: reported.incomplete,
       stored: own.length,
       recorded: answers.length,
-      fetched: take ? missing.length : 0,
-      missing: take ? 0 : missing.length,
+      fetched: fetch ? missing.length : 0,
+      missing: fetch ? 0 : missing.length,
     });
   else
     printLine(
@@ -378,7 +378,7 @@ async function showReceipts(options: ReceiptsOptions): Promise<number> {
     );
   if (missing.length > 0)
     say(
-      take === true
+      fetch === true
         ? `Fetched ${counted(missing.length, 'receipt')}.`
         : `Missing on this device: ${counted(missing.length, 'receipt')}. If you sent those requests from elsewhere, use --fetch.`,
     );

@@ -34,7 +34,7 @@ export function addBillingCommands(program: CliCommand): void {
     "The bill is recomputed from your receipts and compared with the cluster's bill.",
   )
     .argument('[month]', 'e.g. 2027-01 (default: the current month)')
-    .addOption(new Option('--itemise', 'list every usage record'))
+    .option('--itemise', 'list every usage record')
     .option('--receipts <file>', 'verify offline, using a file from `receipts --export`')
     .option('--tariff <file>', 'with --receipts: use the prices in a file from `ledger --export`')
     .jsonOption()
@@ -46,7 +46,7 @@ export function addBillingCommands(program: CliCommand): void {
     'Fetch or export receipts',
     "Without options, the command compares your receipts with the cluster's records.",
   )
-    .addOption(new Option('--fetch', 'download the receipts that are missing on this machine'))
+    .option('--fetch', 'download the receipts that are missing on this machine')
     .option('--export <file>', "write your receipts and the cluster's bills to a file")
     .option('--force', FORCE_HELP)
     .jsonOption()
@@ -169,7 +169,7 @@ function addLedgerCommands(program: CliCommand): void {
     )
     .option('--renewal <share>', 'share of income for new hardware, e.g. 20%')
     .option('--storage <price>', 'price per 1,000 MiB-hours of pod storage')
-    .addOption(new Option('--local-jobs <share>', 'share of income for employment in the region'))
+    .option('--local-jobs <share>', 'share of income for employment in the region')
     .option('--levy <share>', 'share of income for other regions')
     .option(
       '--from <date>',
@@ -278,7 +278,7 @@ function addLedgerCommands(program: CliCommand): void {
     .argument('<amount>', 'e.g. 40EUR')
     .argument('<purpose>', 'operations, infrastructure, jobs, levy or rebate')
     .option('--to <payee>', "payee's name, or the account's name or id for a rebate (required)")
-    .addOption(new Option('--external', 'the money leaves the region'))
+    .option('--external', 'the money leaves the region')
     .option('--reference <text>', REFERENCE_HELP)
     .option('--on <date>', DATE_HELP)
     .option('--out <file>', OUT_HELP)

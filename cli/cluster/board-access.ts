@@ -132,7 +132,7 @@ export class BoardView {
   readonly agenda: RenewalAgenda;
   /** The node's list of deadlines. */
   readonly deadlines: readonly Expiry[];
-  /** What each waiting ledger entry affects, by the draft's hash.  */
+  /** What each waiting ledger entry affects, by the draft's hash. */
   readonly facts: Map<string, EntryFacts>;
   private readonly fields: Fields;
   private readonly states: readonly DraftState[];

@@ -101,7 +101,7 @@ export async function fetchBoots(
   });
   const boots = answer?.['boots'];
   if (!Array.isArray(boots))
-    throw new ClusterError('drafting a charter needs a running node ; start it first');
+    throw new ClusterError('drafting a charter needs a running node; start it first');
   return boots.map(Number);
 }
 

@@ -30,7 +30,7 @@ export function addSimulationCommands(program: CliCommand): void {
       'stop early, e.g. 90s or 5min; the verdict is then "unknown" unless a check has failed',
     )
     .option('--out <dir>', 'output folder (default: runs/<scenario>-<seed>)')
-    .addOption(new Option('--random-faults', 'inject the random faults that `fuzz` generates for this seed'))
+    .option('--random-faults', 'inject the random faults that `fuzz` generates for this seed')
     .addOption(checksOption())
     .addOption(fastOption())
     .option('--trace', 'write every message to trace.jsonl')

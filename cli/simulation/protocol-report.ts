@@ -1,7 +1,7 @@
 import type { Delays } from '../../sim/checks/detector-accuracy.ts';
 import type { Summary } from '../../sim/record/summary.ts';
 import type { Say } from '../terminal/lines.ts';
-import { formatNumber } from '../../formats/quantity-text.ts';
+import { counted, formatNumber } from '../../formats/quantity-text.ts';
 
 /** Prints the counters that `run --verbose` adds. */
 export function printProtocolCounters(summary: Summary, say: Say): void {
@@ -33,7 +33,7 @@ function printMembership({ membership }: Summary, say: Say): void {
   if (crashes > 0) {
     const found = `${formatNumber(suspicionMs.count)} suspected${spanOf(suspicionMs)}`;
     const lost = `${formatNumber(deathMs.count)} declared dead${spanOf(deathMs)}`;
-    say(`  ${formatNumber(crashes)} ${crashes === 1 ? 'crash' : 'crashes'}: ${found}, ${lost}`);
+    say(`  ${counted(crashes, 'crash', 'crashes')}: ${found}, ${lost}`);
   }
   say();
 }

@@ -41,24 +41,24 @@ export interface RunOptions extends ModeOptions {
 /** Loads the scenario and parses `--until`. If either is invalid, prints the problem and returns null. */
 export function readRun(
   file: string,
-  { set, seed, until, randomFaults: storm, ...mode }: RunOptions,
+  { set, seed, until, randomFaults, ...mode }: RunOptions,
 ): { readonly scenario: ResolvedScenario; readonly untilUs: number | undefined } | null {
   const settings = settingsOf(set);
   const seeded = settings === null ? null : loadToRun(file, seed, settings);
   if (seeded === null) return null;
-  if (storm === true && refusesAggregate('--random-faults', seeded)) return null;
+  if (randomFaults === true && refusesAggregate('--random-faults', seeded)) return null;
   const untilUs = until === undefined ? undefined : parseDuration(until);
   if (untilUs === null) {
     printError(`--until ${until}: expected a time with a unit, e.g. 90s or 5min`);
     return null;
   }
   const scenario = applyMode(
-    storm === true ? underSchedule(seeded, drawFaultSchedule(seeded, seeded.seed)) : seeded,
+    randomFaults === true ? underSchedule(seeded, drawFaultSchedule(seeded, seeded.seed)) : seeded,
     mode,
   );
   if (scenario === null) return null;
   noteUnchecked(
-    storm === true ? 'under random faults' : 'in this run',
+    randomFaults === true ? 'under random faults' : 'in this run',
     listUnchecked(seeded.expectations, scenario),
   );
   return { scenario, untilUs };
@@ -129,10 +129,10 @@ async function record(
 /** A run with --until, random faults or fewer checks gets its own folder, so that it does not displace the plain run. */
 function nameRun(
   { name, seed, isFast }: ResolvedScenario,
-  { randomFaults: storm, until, checks }: RunOptions,
+  { randomFaults, until, checks }: RunOptions,
 ): string {
   const special = [
-    storm === true ? '-storm' : '',
+    randomFaults === true ? '-storm' : '',
     until === undefined ? '' : `-until-${until}`,
     checks === 'guarantees' ? '-guarantees' : '',
     isFast === true ? '-fast' : '',

@@ -1,4 +1,4 @@
-/** Commander's `Command` with examples , and the options and parsers that several commands share. */
+/** Commander's `Command` with examples, and the options and parsers that several commands share. */
 import { readFileSync } from 'node:fs';
 import {
   Command,

@@ -53,7 +53,7 @@ export function addTestingCommands(program: CliCommand): void {
       "failing seed that `fuzz` reported; without it, the scenario's own faults are used",
       wholeNumber,
     )
-    .addOption(new Option('--no-random-faults', "with --seed: use the scenario's own faults, as `run` does"))
+    .option('--no-random-faults', "with --seed: use the scenario's own faults, as `run` does")
     .addOption(checksOption())
     .option('--keep-federation', 'keep all clusters, nodes and links; shrink the faults, load and duration')
     .option('--minutes <n>', 'time limit, after which no further run starts', parseMinutes)

@@ -56,10 +56,10 @@ export async function shrinkFederation(options: ShrinkFindingOptions): Promise<n
 
 /** `watershed shrink`: finds the smallest scenario with the same failure, and writes it to a file for `run`. */
 export async function shrinkFinding(file: string, options: ShrinkFindingOptions): Promise<number> {
-  const { seed, randomFaults: storm = true, keepFederation = false, checks = 'all' } = options;
+  const { seed, randomFaults = true, keepFederation = false, checks = 'all' } = options;
   const flags = checkFlags(checks);
   const session = new Session(options);
-  const isFaulty = seed !== undefined && storm;
+  const isFaulty = seed !== undefined && randomFaults;
   const scenario = loadToRun(file, isFaulty ? undefined : seed);
   if (scenario === null || refusesAggregate('shrink', scenario)) return USAGE;
   const seeded = { ...withChecks(withFastMode(scenario, false), checks), seed: seed ?? scenario.seed };

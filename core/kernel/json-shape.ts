@@ -1,7 +1,7 @@
 /** Converts a value of a core shape to JSON, replacing peer numbers with names or ids. */
 import { measureText } from './bytes.ts';
 import type { Ids, Peer } from './peers.ts';
-import { type Ref, type Shape, caseOf, kindIndexOf, jsonNamesOf } from './shape.ts';
+import { type Ref, type Shape, caseOf, kindIndexOf, jsonNameOf } from './shape.ts';
 import { currentVersionOf, restoreValue, upgradeValue, type VersionedShape } from './versions.ts';
 
 export function toJson<T>(shape: Shape<T>, value: T, nameOf: (peer: Peer) => string): unknown {
@@ -35,13 +35,12 @@ function writeFields(shape: Shape, value: unknown, nameOf: (peer: Peer) => strin
     case 'record': {
       const fields = value as Record<string, unknown>;
       const json: Record<string, unknown> = {};
-      const jsonNames = jsonNamesOf(shape);
       // `sinceVersion` fields come last, so that the earlier fields keep their places.
       shape.names.forEach((_, place) => {
         const i = (place + shape.later) % shape.names.length;
         const name = shape.names[i];
         const field = shape.shapes[i]!;
-        json[jsonNames[i]] = write(field, fields[name], nameOf);
+        json[jsonNameOf(field, name)] = write(field, fields[name], nameOf);
         if (field.tag === 'coded') Object.assign(json, field.coding.toJson(fields[name]).beside);
       });
       return json;
@@ -119,10 +118,11 @@ function readFields(shape: Shape, json: unknown, ids: Ids, place: string, beside
     case 'record': {
       const fields = fieldsOf(json, place);
       return Object.fromEntries(
-        jsonNamesOf(shape).map((name, i) => [
-          shape.names[i],
-          read(shape.shapes[i]!, fields[name], ids, `${place}.${name}`, fields),
-        ]),
+        shape.names.map((name, i) => {
+          const field = shape.shapes[i]!;
+          const key = jsonNameOf(field, name);
+          return [name, read(field, fields[key], ids, `${place}.${key}`, fields)];
+        }),
       );
     }
     case 'shared':

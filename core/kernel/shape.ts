@@ -143,8 +143,8 @@ export function inJsonAs<T>(jsonName: string, shape: Shape<T>): Shape<T> {
   return { ...shape, jsonName } as unknown as Shape<T>;
 }
 
-export function jsonNamesOf({ names, shapes }: Extract<Shape, { tag: 'record' }>): string[] {
-  return names.map((name, i) => (shapes[i] as { jsonName?: string }).jsonName || name);
+export function jsonNameOf(field: Shape, name: string): string {
+  return (field as { jsonName?: string }).jsonName || name;
 }
 
 export function upTo(most: number): Shape<number> {

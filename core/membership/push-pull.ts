@@ -93,10 +93,7 @@ export function onPushPullAlarm(step: Step, membership: Membership): void {
  * Returns true if a stored contact may be a member that this node has not heard of since it started. Storing the
  * incomplete table would make that member a stranger, whose requests get a final refusal.
  */
-function awaitsContacts(
-  { node, now }: Step,
-  { table, isReported: isReported, startedUs }: Membership,
-): boolean {
+function awaitsContacts({ node, now }: Step, { table, isReported, startedUs }: Membership): boolean {
   if (isReported || now.monoUs >= startedUs + node.config.parameters.forgetUs) return false;
   return node.known.some(({ peer }) => peer !== null && table.find(peer) < 0);
 }

@@ -54,7 +54,7 @@ function entryOf(message: Declaration<Step>) {
     hasRefs: mayHoldRefs(body),
     class: message.class,
     costUs,
-    sentBy: sentBy,
+    sentBy,
     denial: message.denial,
     /** True if only members may send this kind, apart from the two exceptions below. */
     isForMembers: ['members', 'indexes', 'bridges', 'users'].includes(sentBy ?? ''),

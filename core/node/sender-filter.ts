@@ -153,7 +153,7 @@ function isFromMember(node: Node, envelope: Envelope): boolean {
 
 /** Returns true if the member table may be incomplete, because the node has just started or cannot reach its contacts. */
 function mayLackMembers(node: Node, now: Now): boolean {
-  const { startedUs, table, isReported: isReported } = node.membership!;
+  const { startedUs, table, isReported } = node.membership!;
   if (isReported) return false;
   // A restarted node may know only the one member that it has heard from, if its disk lost the list of the others.
   const mayLack = table.liveCount <= 1 || node.bootCount > 1;

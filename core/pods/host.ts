@@ -64,7 +64,7 @@ import { beginSetWrite, isSetStored, onSetStored, restoreMajority } from '../maj
  *
  * - client/ runs on gateways: it routes requests to hosts, and encrypts and decrypts contents.
  * - operations/ runs each request on a host until it is durable.
- * - metadata/ spreads policies, consent logs and tombstones  to every host, under leases.
+ * - metadata/ spreads policies, consent logs and tombstones to every host, under leases.
  * - replication/ transfers, verifies and repairs replicas (`copy` in the code).
  * - access/ authorises reads, writes and exports, and manages encryption keys.
  * - base/ has the host's state, and the rules that place and merge replicas and receipts.

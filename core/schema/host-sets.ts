@@ -6,7 +6,7 @@ export const MAX_SET_DISKS = 512;
 
 const hostDiskShape = record({
   host: peer,
-  /** A host takes a new number whenever it may have lost records.  */
+  /** A host takes a new number whenever it may have lost records. */
   disk: integer,
   /** Only grows. Modulo 4, it means joining, counted, leaving or retired. */
   stage: integer,

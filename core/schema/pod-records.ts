@@ -87,7 +87,7 @@ export type PodCopy = Readonly<Of<typeof podCopyShape>>;
 
 export const EMPTY_COPY: PodCopy = { versions: [], recent: [], receipts: [], taken: [], spent: [] };
 
-/** A pod's metadata . Every pod host of the cluster stores it, even without a replica. */
+/** A pod's metadata. Every pod host of the cluster stores it, even without a replica. */
 export const podMetadataShape = record({
   pod: podId,
   /** Null once the pod is deleted. */

@@ -118,7 +118,7 @@ export function attestedTrust(
 export function ownTrust(node: Node, now: Now): number {
   const { config } = node;
   const { manifest, attestations } = config;
-  const { valid, reportedLevel: reportedLevel, reportedUntilUs: reportedUntilUs } = node.presence;
+  const { valid, reportedLevel, reportedUntilUs } = node.presence;
   if (now.monoUs >= reportedUntilUs) return attestedTrust(config, now, manifest, attestations, valid);
   return Math.min(
     Math.max(manifest.claimedTrust, EXPERIMENTAL),

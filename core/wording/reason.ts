@@ -38,7 +38,7 @@ export interface CodedReason {
   readonly args: readonly (string | number | CodedReason)[];
 }
 
-/** A string is text from outside this core, such as a device's error . '' means none. */
+/** A string is text from outside this core, such as a device's error. '' means none. */
 export type Reason = CodedReason | string;
 
 /** Wherever a wording takes a string, the argument may be another reason. */

@@ -72,10 +72,10 @@ export function decodeCsv(
   onNote: (note: string) => void,
 ): string {
   if (typeof content === 'string') return textOf(content);
+  const decoded = decodeText(content);
+  if ('text' in decoded) return decoded.text;
   // A file with any valid UTF-8 character is UTF-8, and its other bytes are damage.
-  const loose = decodeLoosely(content);
-  if (!loose.includes('\uFFFD') || /[\u0080-\uFFFC]/.test(loose) || 'text' in decodeText(content))
-    return textOf(content);
+  if (/[\u0080-\uFFFC]/.test(decodeLoosely(content))) return textOf(content);
   const text = textOf(content, 'windows-1252');
   // Windows-1252 leaves these codes undefined.
   if (/[\u0080-\u009f]/.test(text)) return textOf(content);

@@ -40,7 +40,7 @@ export class DecisionLog {
   readonly authority: Genesis;
   readonly steps: readonly DecidedStep[] = [];
   readonly faults: readonly LogError[];
-  /** Tariffs by locally computed hash, so altered prices never match a proposal.  */
+  /** Tariffs by locally computed hash, so altered prices never match a proposal. */
   readonly tariffs = new Map<string, { readonly tariff: Tariff; readonly fromWallUs: number | null }>();
   /** For a council's log, the partners of the supplying node's cluster. Null if the node did not list them. */
   readonly peered: readonly string[] | null;

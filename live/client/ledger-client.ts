@@ -31,7 +31,7 @@ export interface BillingInfo {
   readonly genesis: string;
   readonly billing: Billing;
   readonly tariffs: readonly TariffInForce[];
-  /** Why the response may lack usage records or ledger entries (R2-12), or null.  */
+  /** Why the response may lack usage records or ledger entries (R2-12), or null. */
   readonly incomplete: string | null;
 }
 

@@ -13,7 +13,7 @@ import { GatewayRefused, type PodDeletionState, type PodOwner } from './pod-owne
 import type { PodRecords, RecordedPod } from './pod-records.ts';
 import type { ListingOptions } from './pod-replicas.ts';
 import type { StoredFile } from './pod-responses.ts';
-import { formatNumber } from '../../formats/quantity-text.ts';
+import { counted } from '../../formats/quantity-text.ts';
 
 const LIST = 'list of files';
 /** The wait for a certificate while a host is silent. The usual five seconds would add up to hours. */
@@ -61,7 +61,7 @@ export function temporaryGap(path: string, detail: string): Gap {
 }
 
 export function gapsOf({ failed, remaining, stoppedBy }: BatchResult): Gap[] {
-  const path = `${formatNumber(remaining)} remaining ${remaining === 1 ? 'file' : 'files'}`;
+  const path = counted(remaining, 'remaining file');
   return stoppedBy === null ? failed : [{ path, error: stoppedBy }, ...failed];
 }
 

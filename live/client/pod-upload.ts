@@ -45,7 +45,7 @@ const MIN_COPY_RATE = 250;
 /** Below this size, hashing costs less than the calls to Web Crypto. */
 const MIN_GMAC_BYTES = 64 * 1024;
 const MAX_REWINDS = 8;
-/** After this many chunks have reached the host too early, the rest go one by one.  */
+/** After this many chunks have reached the host too early, the rest go one by one. */
 const MAX_OVERTAKES = 3;
 
 export async function upload(

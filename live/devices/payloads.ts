@@ -30,7 +30,7 @@ export type PayloadType = (typeof TYPES)[number];
 /** Additional authenticated data, which keeps agents' results apart from pod contents. */
 const RESULT_CONTEXT = 'agent result';
 
-/** A task as a gateway sends it.  */
+/** A task as a gateway sends it. */
 export type SentTask = Task & { readonly cachePartition?: string };
 
 export interface ModelAnswer {
@@ -125,7 +125,7 @@ export function decodeAnswer(bytes: Uint8Array): ModelAnswer {
   return { model: String(model), output: { kind: 'embeddings', vectors } };
 }
 
-/** Decodes the result of an agent's step.  */
+/** Decodes the result of an agent's step. */
 export function decodeResult(bytes: Uint8Array): AnswerJson {
   return (readJsonResult(bytes) as AnswerJson | null) ?? answerToJson(decodeAnswer(bytes));
 }

@@ -5,7 +5,7 @@ import { VERSION } from '../../core/node/version.ts';
 import { readAt, readIfThere } from './damaged-reads.ts';
 import { hasMarksAndSpares } from '../../migrations/nodes/folders.ts';
 
-/** Raise this whenever the previous release cannot decode new data.  */
+/** Raise this whenever the previous release cannot decode new data. */
 export const STORED_FORMAT = 8;
 
 export const RECORDS_FILE = 'records.log';

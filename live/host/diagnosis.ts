@@ -1,5 +1,6 @@
 /** Turns the facts about a node into problems, each with a remedy. It performs no I/O. */
 import { join } from 'node:path';
+import { counted } from '../../formats/quantity-text.ts';
 import { MAX_CLOCK_ERROR_MS } from '../base/signed-request.ts';
 import { checkExpiries, type Expiry } from './expiry.ts';
 import { checkHandovers } from './handover-checks.ts';
@@ -15,7 +16,7 @@ import { HOST_TYPES } from '../../core/economy/api-keys/state.ts';
 import { CLUSTER } from '../../core/governance/documents/documents.ts';
 import { codeOf, explain, type Reason } from '../../core/wording/reason.ts';
 import { isAdvice } from '../ops/governance-report.ts';
-import { dueTo, error, podsText, warning, type Problem } from '../ops/problem.ts';
+import { dueTo, error, warning, type Problem } from '../ops/problem.ts';
 
 const WARN_CLOCK_MS = 2_000;
 const UNCOUNTED_MS = 3_600_000;
@@ -266,19 +267,19 @@ function* checkData(facts: Facts): Generator<Problem> {
   if (damaged > 0)
     yield error(
       'data',
-      `The replicas of ${podsText(damaged)} are damaged.`,
+      `The replicas of ${counted(damaged, 'pod')} are damaged.`,
       "Other hosts that have these pods repair them. Check this machine's disk.",
     );
   if (keyless > 0)
     yield warning(
       'data',
-      `The node lacks the keys of ${podsText(keyless)}.`,
+      `The node lacks the keys of ${counted(keyless, 'pod')}.`,
       'Other hosts that have these keys send them again.',
     );
   if (unrepairable > 0)
     yield error(
       'data',
-      `No live host is known to have the missing data or keys of ${podsText(unrepairable)}.`,
+      `No live host is known to have the missing data or keys of ${counted(unrepairable, 'pod')}.`,
       'Start the other pod hosts. If that does not help, restore a backup with its key file, or have the owners write these pods again. `watershed node backup` names them.',
     );
   yield* checkHandovers(report);

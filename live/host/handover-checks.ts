@@ -1,5 +1,6 @@
 /** Tells the operator why a host keeps replicas that it must give up, and when a handover has left only one (R6.1-9). */
-import { dueTo, idsOf, podsText, warning, type Problem } from '../ops/problem.ts';
+import { counted } from '../../formats/quantity-text.ts';
+import { dueTo, idsOf, warning, type Problem } from '../ops/problem.ts';
 import type { NodeReport } from './node-report.ts';
 
 export function* checkHandovers(report: NodeReport | null): Generator<Problem> {
@@ -7,7 +8,7 @@ export function* checkHandovers(report: NodeReport | null): Generator<Problem> {
   // A node outside the cluster no longer hears from the other hosts.
   if (handovers === undefined || report?.standing === 'left' || report?.standing === 'removed') return;
   const { waiting, forbidden, heirless, unavailable, refusing, single } = handovers;
-  const kept = `The node still has to hand over ${podsText(waiting)}`;
+  const kept = `The node still has to hand over ${counted(waiting, 'pod')}`;
   const absent = report!.members.filter(({ name }) => name !== null && unavailable.includes(name));
   if (unavailable.length > 0)
     yield dueTo(
@@ -27,13 +28,13 @@ export function* checkHandovers(report: NodeReport | null): Generator<Problem> {
   if (heirless > 0)
     yield warning(
       'data',
-      `The node must hand over ${podsText(heirless)} that no other host may hold.`,
+      `The node must hand over ${counted(heirless, 'pod')} that no other host may hold.`,
       'Add a pod host in a region and at a trust level that the policies allow.',
     );
   if (forbidden > 0)
     yield warning(
       'data',
-      `The node still stores ${podsText(forbidden)} in a region that the policy now forbids.`,
+      `The node still stores ${counted(forbidden, 'pod')} in a region that the policy now forbids.`,
       'It erases each replica once a host in an allowed region has verified its own.',
     );
   if (single > 0) yield describeSingleReplicas(single);
@@ -42,7 +43,7 @@ export function* checkHandovers(report: NodeReport | null): Generator<Problem> {
 export function describeSingleReplicas(count: number): Problem {
   return warning(
     'data',
-    `The handover has left ${podsText(count)} with only one replica, which one disk failure would destroy.`,
+    `The handover has left ${counted(count, 'pod')} with only one replica, which one disk failure would destroy.`,
     'Add a second pod host that the policies allow, or raise `podCopies` if it is 1. Back up the remaining hosts meanwhile.',
   );
 }

@@ -81,10 +81,10 @@ export interface NodeReport {
   /** The other members. */
   readonly members: readonly MemberReport[];
   readonly expiries: readonly Expiry[];
-  /** The hub and local models, and the upstreams. Both are absent if the node is down . */
+  /** The hub and local models, and the upstreams. Both are absent if the node is down. */
   readonly models?: readonly ModelReport[];
   readonly upstreams?: readonly UpstreamReport[];
-  /** Absent unless the node has started as a member . */
+  /** Absent unless the node has started as a member. */
   readonly governance?: GovernanceReport;
   /** Keys that two processes use, and API keys that predate this gateway's disk. Both are absent like `models`. */
   readonly keyConflicts?: readonly (KeyConflict & Pick<MemberReport, 'name'>)[];

@@ -1,6 +1,6 @@
 /** Decides whether a node can be stopped without making data unavailable. It performs no I/O. */
+import { counted } from '../../formats/quantity-text.ts';
 import type { NodeReport } from './node-report.ts';
-import { podsText } from '../ops/problem.ts';
 
 interface StopReason {
   readonly message: string;
@@ -45,14 +45,14 @@ function* podReasons({ pods }: NodeReport): Generator<StopReason> {
   }
   if (behind > 0)
     yield {
-      message: `The node is still catching up on ${podsText(behind)}.`,
+      message: `The node is still catching up on ${counted(behind, 'pod')}.`,
       remedy: `${WAIT} If the number does not fall, check the free disk space, and \`podStorage\` in node.yaml.`,
     };
   if (unconfirmed > 0)
-    yield { message: `Other hosts are still catching up on ${podsText(unconfirmed)}.`, remedy: WAIT };
+    yield { message: `Other hosts are still catching up on ${counted(unconfirmed, 'pod')}.`, remedy: WAIT };
   if (sole > 0)
     yield {
-      message: `No other live host has confirmed an intact, current replica of ${podsText(sole)}.`,
+      message: `No other live host has confirmed an intact, current replica of ${counted(sole, 'pod')}.`,
       remedy: `${WAIT} If the number does not fall, run \`watershed node status\` on the other pod hosts.`,
       needsHosts: true,
     };
@@ -64,7 +64,7 @@ function* podReasons({ pods }: NodeReport): Generator<StopReason> {
     };
   if (confined > 0)
     yield {
-      message: `The node knows no other host that may hold ${podsText(confined)}, which cannot be read while it is stopped.`,
+      message: `The node knows no other host that may hold ${counted(confined, 'pod')}, which cannot be read while it is stopped.`,
       remedy: null,
     };
 }

@@ -56,8 +56,7 @@ export class OrderRefused extends Error {
   /** The reason code and its arguments, or null if the node gave none. */
   readonly reason: CodedReason | null;
 
-  constructor(code: string, detail: Reason, canBeTriedAgain: boolean) {
-    const reason = detail;
+  constructor(code: string, reason: Reason, canBeTriedAgain: boolean) {
     super(`${code}: ${explain(reason)}`);
     this.reason = typeof reason === 'string' ? null : reason;
     this.code = code;

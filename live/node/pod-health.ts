@@ -30,11 +30,7 @@ export function podHealthOf(node: Node, names: ReadonlyMap<string, string>, now:
   const hosts = pods.knownHosts.filter((peer) => peer !== node.self && !isRemovedHost(node, peer));
   const live = hosts.filter((peer) => isResponsive(node, pods, now, peer));
   const isUnread = (peer: Peer): boolean => {
-    const {
-      hasReported: hasReported = false,
-      inventorySeq = null,
-      inventorySeen = 0,
-    } = pods.peerHosts.get(peer) ?? {};
+    const { hasReported = false, inventorySeq = null, inventorySeen = 0 } = pods.peerHosts.get(peer) ?? {};
     // Recent writes keep the last page open.
     return (
       !hasReported || (inventorySeq ?? 0) > (inventorySeen === 0 ? 0 : inventorySeen + MAX_INVENTORY_PAGE)

@@ -1,4 +1,5 @@
 /** Checks a cluster's pod hosts, peerings and quorums against its signed documents. It performs no I/O. */
+import { counted } from '../../formats/quantity-text.ts';
 import { quorumOf } from '../../core/governance/consensus/quorum.ts';
 import type { Chain } from '../../core/governance/log/chain.ts';
 import type { Seat } from '../../core/governance/rules/rules.ts';
@@ -12,7 +13,7 @@ import {
   withRole,
   type ClusterView,
 } from './cluster-view.ts';
-import { dueTo, error, idsOf, listNames, podsText, warning, type Problem } from './problem.ts';
+import { dueTo, error, idsOf, listNames, warning, type Problem } from './problem.ts';
 import { NO_POD_MAJORITY } from './majority-checks.ts';
 import { majoritiesOf } from '../../core/node/majorities.ts';
 
@@ -72,14 +73,18 @@ export function* checkPodHosts(view: ClusterView): Generator<Problem> {
       absent,
       error(
         'replicas',
-        `No live host has the region and trust level to serve ${podsText(most('unserved'))}.`,
+        `No live host has the region and trust level to serve ${counted(most('unserved'), 'pod')}.`,
         start ?? promote ?? inspect,
       ),
     );
   if (most('lacking') > 0)
     yield dueTo(
       absent,
-      warning('replicas', `Replicas of at least ${podsText(most('lacking'))} are missing.`, start ?? inspect),
+      warning(
+        'replicas',
+        `Replicas of at least ${counted(most('lacking'), 'pod')} are missing.`,
+        start ?? inspect,
+      ),
     );
   // The diagnosis describes this node's own disk and replicas in more detail.
   for (const host of reports.filter(({ peer }) => peer !== view.node.self)) {
@@ -94,7 +99,7 @@ export function* checkPodHosts(view: ClusterView): Generator<Problem> {
     if (host.unrepairable > 0)
       yield error(
         'replicas',
-        `${host.name} cannot repair the data or keys of ${podsText(host.unrepairable)}.`,
+        `${host.name} cannot repair the data or keys of ${counted(host.unrepairable, 'pod')}.`,
         remedy,
       );
   }

@@ -194,7 +194,7 @@ function* checkCouncilChoices(live: LiveNode, { scopes }: Scopes): Generator<Gov
       code: 'log-conflict',
       message: `Another node has not settled the fork in ${archive.charter.scope} as this node has.`,
       remedy:
-        'Compare `watershed decisions --scope council` in all clusters.  If the clusters kept different decisions, found a new council.',
+        'Compare `watershed decisions --scope council` in all clusters. If the clusters kept different decisions, found a new council.',
     };
 }
 

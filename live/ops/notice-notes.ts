@@ -1,4 +1,5 @@
 /** Reminds the operators of notices that have run out, because nothing is erased without their order (R6.2-5). */
+import { counted } from '../../formats/quantity-text.ts';
 import { noticeLeftUs } from '../../core/economy/erasure/timers.ts';
 import { recordsOf } from '../../core/economy/ledger/accounts.ts';
 import type { Measure } from '../../core/economy/ledger/measures.ts';
@@ -8,7 +9,7 @@ import type { Node } from '../../core/node/node-state.ts';
 import type { PodHost } from '../../core/pods/base/state.ts';
 import { hasUnconfirmedClock } from '../../core/pods/metadata/absence.ts';
 import { dayOf } from '../client/expiry.ts';
-import { podsText, shellWord, type Note } from './problem.ts';
+import { shellWord, type Note } from './problem.ts';
 
 /** Only pod hosts time notices. */
 export function listEndedNotices(node: Node, now: Now): Note[] {
@@ -23,7 +24,7 @@ export function listEndedNotices(node: Node, now: Now): Note[] {
       const id = pure.idOf(subscriber);
       return {
         code: 'notice-ended',
-        message: `The notice of ${dayOf(wallUs / 1_000)} to the account ${id.slice(0, 8)} has run out on this host, with ${podsText(count)} left to erase.`,
+        message: `The notice of ${dayOf(wallUs / 1_000)} to the account ${id.slice(0, 8)} has run out on this host, with ${counted(count, 'pod')} left to erase.`,
         remedy: `Withdraw it with \`watershed ledger reverse\`, or order the erasure: watershed ledger erase ${id}${pod === null ? '' : ` ${pod}`}`,
       };
     });

@@ -1,6 +1,5 @@
 /** One finding of the diagnosis. `node status`, the metrics and the dashboard show the same findings. */
 import type { Finding } from '../../formats/problem-groups.ts';
-import { formatNumber } from '../../formats/quantity-text.ts';
 
 export const AREAS = [
   'process',
@@ -74,10 +73,6 @@ export function warning(area: Problem['area'], message: string, remedy: string):
 /** Quotes a word of a suggested command. Other nodes choose names, and operators paste the command into a shell. */
 export function shellWord(word: string): string {
   return /^[\w@=:./-]+$/.test(word) ? word : `'${word.replaceAll("'", `'\\''`)}'`;
-}
-
-export function podsText(count: number): string {
-  return `${formatNumber(count)} ${count === 1 ? 'pod' : 'pods'}`;
 }
 
 const MAX_LISTED = 5;

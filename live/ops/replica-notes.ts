@@ -1,8 +1,9 @@
 /** Notes on pods whose policies allow too few of the cluster's hosts. No repair is pending, so they are not problems. */
+import { counted } from '../../formats/quantity-text.ts';
 import { isDeparting } from '../../core/membership/affiliation.ts';
 import { isStarted } from '../../core/membership/members.ts';
 import type { LiveNode } from '../node/live-node.ts';
-import { podsText, type Note } from './problem.ts';
+import { type Note } from './problem.ts';
 import { countPodsWithoutHost } from '../node/removal-effects.ts';
 import { listAdmittedHosts } from '../node/roster.ts';
 
@@ -13,14 +14,14 @@ export function* listReplicaNotes(live: LiveNode, confined: number): Generator<N
   if (confined > 0 && knowsAllHosts(live))
     yield {
       code: 'single-replica',
-      message: `This host has the only replica of ${podsText(confined)}, because the policies allow no other host.`,
+      message: `This host has the only replica of ${counted(confined, 'pod')}, because the policies allow no other host.`,
       remedy: 'Add a pod host in a region and at a trust level that they allow. Back up this host meanwhile.',
     };
   const unhosted = countPodsWithoutHost(live);
   if (unhosted > 0)
     yield {
       code: 'no-eligible-host',
-      message: `No pod host has the region and trust level to store ${podsText(unhosted)}. Contents that only former hosts stored are lost.`,
+      message: `No pod host has the region and trust level to store ${counted(unhosted, 'pod')}. Contents that only former hosts stored are lost.`,
       remedy:
         'Add or promote such a pod host. `watershed ledger pods ACCOUNT` lists pods without contents with 0 bytes; tell their owners.',
     };

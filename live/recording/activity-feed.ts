@@ -95,7 +95,7 @@ export const pageSchema = z.object({
   next: text,
   wallUs: amount,
   description: descriptionSchema,
-  /** Absent if it is unchanged since the cursor.  */
+  /** Absent if it is unchanged since the cursor. */
   standing: standingSchema.exactOptional(),
   messages: z.array(messageSchema).max(2 * MAX_MESSAGES),
 });

@@ -205,7 +205,7 @@ export class Checker implements Watcher {
     return this.invariants.some(({ violated }) => violated > 0);
   }
 
-  /** Returns the check and violation counts, keyed by invariant name.  */
+  /** Returns the check and violation counts, keyed by invariant name. */
   counts(): Record<string, InvariantCount> {
     return Object.fromEntries(
       this.invariants.map(({ name, tier, checked, violated }) => [name, { tier, checked, violated }]),

@@ -362,8 +362,7 @@ function countPods({ podOwners, machines }: World): NonNullable<Summary['pods']>
   const certified = podOwners.pods.filter(({ certifiedUs }) => certifiedUs < Infinity).length;
   let astray = 0;
   for (const { node } of machines)
-    for (const { isAstrayReported: isAstrayTold } of node.pods?.entries.values() ?? [])
-      if (isAstrayTold) astray++;
+    for (const { isAstrayReported } of node.pods?.entries.values() ?? []) if (isAstrayReported) astray++;
   const stale = podOwners.requests.filter(({ mayBeStale }) => mayBeStale).length;
   return { total: podOwners.requests.length, certified, astray, stale, ended };
 }

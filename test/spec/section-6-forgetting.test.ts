@@ -181,7 +181,7 @@ describe('pod hosts that have lost their disks', () => {
   it('R6.1-3: get no metadata reply from a host that does not yet know them as pod hosts', () => {
     const rig = new Rig(podCluster(['eu/fr'])).start();
     const ask = (wantsMetadata: boolean): number[] => {
-      const body = { boot: 0, seen: 0, wantsMetadata: wantsMetadata, region: 'eu/fr', wantsClock: null };
+      const body = { boot: 0, seen: 0, wantsMetadata, region: 'eu/fr', wantsClock: null };
       const asking = envelopeOf(kinds.LEASE, rig.peer('front'), rig.peer('host-1'), body);
       return rig.deliver(asking).map(({ kind }) => kind);
     };

@@ -165,7 +165,7 @@ export class RunView implements View {
         `${this.files.label}: the recording of a live federation can explain only requests`,
       );
     if (!this.hasFacts)
-      throw new ViewError(`${this.files.label}: facts.jsonl is missing ; run the scenario again`);
+      throw new ViewError(`${this.files.label}: facts.jsonl is missing; run the scenario again`);
     this.facts ??= readAll<Fact>(this.files, 'facts.jsonl').then(({ items, isTorn }) => ({
       items: items.map(upgradeFact),
       isTorn,

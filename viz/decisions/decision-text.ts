@@ -6,6 +6,7 @@ import type {
   EntryRecord,
   TallyRecord,
 } from '../../sim/record/decisions.ts';
+import { counted } from '../../formats/quantity-text.ts';
 import type { SeatCount } from '../../sim/record/seat-ties.ts';
 import { formatClock, formatSpan } from '../words/clock.ts';
 import { describePrices } from '../words/money.ts';
@@ -24,7 +25,6 @@ import {
 import { countFirstPreferences, describeMethod, describeRanking, describeSeats } from './election-text.ts';
 import { describeTie } from './election-ties.ts';
 import { listOf } from '../words/lists.ts';
-import { countOf } from '../words/sentences.ts';
 
 export function describeTerm(us: number | null): string {
   return us === null || us === Number.MAX_SAFE_INTEGER ? 'permanent' : formatSpan(us);
@@ -200,13 +200,13 @@ function describeForecast(proposal: ProposalHistory, tally: TallyRecord | null):
   const missing = votesNeeded - (yes + no + abstained);
   const soFar = `So far ${describeTally(proposal, tally)}.`;
   if (missing > 0)
-    return [soFar, `It needs ${countOf(missing, 'more vote')} to reach the quorum of ${votesNeeded}.`];
+    return [soFar, `It needs ${counted(missing, 'more vote')} to reach the quorum of ${votesNeeded}.`];
   if (proposal.candidates !== undefined) return [soFar, 'The election has its quorum.'];
   return [
     soFar,
     yes >= yesNeeded
       ? 'If nobody else votes, it passes.'
-      : `If nobody else votes, it fails: it needs ${countOf(yesNeeded, 'yes vote')}.`,
+      : `If nobody else votes, it fails: it needs ${counted(yesNeeded, 'yes vote')}.`,
   ];
 }
 
@@ -242,10 +242,10 @@ function explainResult(
   const whys = [
     when,
     votes,
-    `The quorum of ${countOf(votesNeeded, 'vote')} was ${hasQuorum ? 'reached' : 'not reached'}.`,
+    `The quorum of ${counted(votesNeeded, 'vote')} was ${hasQuorum ? 'reached' : 'not reached'}.`,
     ...(hasQuorum && proposal.candidates === undefined
       ? [
-          `At this turnout it needed ${countOf(yesNeeded, 'yes vote')}, so it ${yes >= yesNeeded ? 'passed' : 'was rejected'}.`,
+          `At this turnout it needed ${counted(yesNeeded, 'yes vote')}, so it ${yes >= yesNeeded ? 'passed' : 'was rejected'}.`,
         ]
       : []),
   ];
@@ -301,7 +301,7 @@ export function describeFirstPreferences(
   if (ballots.length === 0) return [];
   const totals = countFirstPreferences(proposal.candidates!, ballots);
   if (totals.length > 1 && totals.every(([, votes]) => votes === totals[0][1]))
-    return [`Each candidate had ${countOf(totals[0][1], 'first preference')}.`];
+    return [`Each candidate had ${counted(totals[0][1], 'first preference')}.`];
   return [`First preferences: ${totals.map(([name, votes]) => `${votes} for ${name}`).join(', ')}.`];
 }
 

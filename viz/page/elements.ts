@@ -1,4 +1,4 @@
-import { countOf } from '../words/sentences.ts';
+import { counted } from '../../formats/quantity-text.ts';
 import type { Store } from './store.ts';
 
 /** Creates an element. Children that are strings become text, never markup. */
@@ -59,7 +59,7 @@ export function openOnClick(list: HTMLElement, store: Store): void {
 
 /** Creates a group heading with a count, e.g. `3` or `3 hosts`. */
 export function headingOf(text: string, count: number, what = ''): HTMLElement {
-  const note = what === '' ? String(count) : countOf(count, what);
+  const note = what === '' ? String(count) : counted(count, what);
   return element('li', 'entry-heading', textOf('', text), textOf('entry-note', note));
 }
 

@@ -1,6 +1,7 @@
+import { counted } from '../../formats/quantity-text.ts';
 import type { Frame, FrameHeader, NodeState, MembershipView, Standings } from '../../sim/record/frame.ts';
 import { modelsOfNode } from '../data/standings.ts';
-import { countOf, shortNodeName } from '../words/sentences.ts';
+import { shortNodeName } from '../words/sentences.ts';
 import { TRUST_LEVELS } from '../words/trust.ts';
 import type { Subject } from './store.ts';
 
@@ -62,7 +63,7 @@ export function describeNode(
   if (why !== '') lines.push(why);
   if (frame !== null) {
     const load = frame.loads[node];
-    const jobs = load === 0 ? '' : `, ${countOf(load, 'job')}`;
+    const jobs = load === 0 ? '' : `, ${counted(load, 'job')}`;
     lines.push(`${STATE_LABELS[frame.states[node]]}${jobs}`);
   }
   const membership = membershipIn(frame, node);
@@ -76,7 +77,7 @@ export function describeNode(
 
 function describePods([, held, short, deleting]: readonly number[]): string {
   return [
-    `stores ${countOf(held, 'pod')}`,
+    `stores ${counted(held, 'pod')}`,
     ...(short === 0 ? [] : [`${short} under-replicated`]),
     ...(deleting === 0 ? [] : [`${deleting} being deleted`]),
   ].join(', ');

@@ -3,7 +3,7 @@ import type { FrameHeader } from '../../sim/record/frame.ts';
 import { formatClock } from '../words/clock.ts';
 import { labelOfCluster, shortNodeName } from '../words/sentences.ts';
 import type { Subject } from './store.ts';
-import { formatNumber } from '../../formats/quantity-text.ts';
+import { counted, formatNumber } from '../../formats/quantity-text.ts';
 
 /** A state of the dashboard. Absent fields stay as they are. */
 export interface Target {
@@ -52,14 +52,9 @@ export function listOf(items: readonly Insert[], most = 4): Phrase {
   return shown.flatMap((item, i) => say`${i === 0 ? '' : i === shown.length - 1 ? ' and ' : ', '}${item}`);
 }
 
-/** Formats `1 request` or `1,200 requests`. */
-export function amountOf(count: number, noun: string): string {
-  return `${formatNumber(count)} ${noun}${count === 1 ? '' : 's'}`;
-}
-
 /** Formats `once` or `3 times`. */
 export function formatTimes(count: number): string {
-  return count === 1 ? 'once' : amountOf(count, 'time');
+  return count === 1 ? 'once' : counted(count, 'time');
 }
 
 export function timeLink(atUs: number): Link {

@@ -1,7 +1,7 @@
 import type { TariffReport } from '../../sim/checks/money.ts';
 import { formatSpan } from './clock.ts';
 import { listOf } from './lists.ts';
-import { formatNumber } from '../../formats/quantity-text.ts';
+import { counted, formatNumber } from '../../formats/quantity-text.ts';
 
 /** Formats 1_234_500_000 millionths as `1,234.50`. */
 export function formatMoney(micros: number): string {
@@ -35,7 +35,7 @@ export function summarisePrices(tariff: Prices, other: Prices | null, currency: 
     const rates = blocks.map(({ microsPerThousand }) => formatPrice(microsPerThousand));
     return [
       `a monthly fee of ${formatPrice(fixedMicros)} ${currency}`,
-      `${formatNumber(lifelineRequests)} free ${lifelineRequests === 1 ? 'answer' : 'answers'} a day`,
+      `${counted(lifelineRequests, 'free answer')} a day`,
       `${rates.join(' then ') || '0.00'} ${currency} per thousand tokens`,
       storageMicros === null
         ? 'free storage'
@@ -67,6 +67,6 @@ export function describePrices(tariff: Prices, currency: string): string {
     storageMicros === null
       ? ''
       : `. A thousand MiB-hours of pod storage cost ${formatPrice(storageMicros)} ${currency}`;
-  const free = `${formatNumber(lifelineRequests)} ${lifelineRequests === 1 ? 'answer' : 'answers'}`;
+  const free = counted(lifelineRequests, 'answer');
   return `An account costs ${formatPrice(fixedMicros)} ${currency} a month and includes ${free} a day. ${more}${stored}.`;
 }

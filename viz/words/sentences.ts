@@ -70,7 +70,7 @@ function gatherRejected(rejected: RequestTraceStep['struck'], naming: DisplayNam
   }
   return [...lines.values()].map(({ cluster, reason, nodes }) => {
     const label = naming.labelOf(cluster);
-    return { who: nodes.length === 0 ? label : `${nodes.join(', ')} in ${label}`, reason: reason };
+    return { who: nodes.length === 0 ? label : `${nodes.join(', ')} in ${label}`, reason };
   });
 }
 
@@ -150,11 +150,6 @@ export function nameHosts(names: readonly string[]): string {
 /** Returns a cluster's display label, or its name if it is not in the header. */
 export function labelOfCluster({ clusters }: Pick<FrameHeader, 'clusters'>, name: string): string {
   return clusters.find((one) => one.name === name)?.label ?? name;
-}
-
-/** Formats a count, e.g. `1 node` or `2 nodes`. */
-export function countOf(count: number, what: string): string {
-  return `${count} ${what}${count === 1 ? '' : 's'}`;
 }
 
 /** One hop of a request's route on the map. */

@@ -54,9 +54,9 @@ export function addModelCommands(program: CliCommand): void {
     .option('--purpose <text>', 'what the model is for', '')
     .option('--memory <MB>', 'memory that the model needs (default: twice its size)', parseNumber)
     .option('--regions <region...>', "regions that may store the model (default: the node's region)")
-    .addOption(new Option('--replicate-in <region...>', 'regions that must keep a replica'))
+    .option('--replicate-in <region...>', 'regions that must keep a replica')
     .option('--approved-by <name...>', 'reviewers who approved this version')
-    .addOption(new Option('--no-promote', 'upload only, and keep the current stable version'))
+    .option('--no-promote', 'upload only, and keep the current stable version')
     .examples(
       'model publish ./my-model --name my/model-v1 --regions eu',
       'model publish hf:sentence-transformers/all-MiniLM-L6-v2',

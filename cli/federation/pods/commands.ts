@@ -89,7 +89,7 @@ function addDataCommands(pod: CliCommand): void {
     'A file may have up to 1 GiB. Its name, type and date are encrypted for your key. To resume an interrupted upload, repeat the command.',
   )
     .option('--name <name>', "file name to store (default: the file's own)")
-    .addOption(new Option('--idempotency-key <text>', 'writes that repeat this key are applied only once'))
+    .option('--idempotency-key <text>', 'writes that repeat this key are applied only once')
     .examples('pod write diary notes.txt')
     .action((name: string, file: string | undefined, options: Where) =>
       run('write', options, name, file, options),

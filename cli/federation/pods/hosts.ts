@@ -108,7 +108,7 @@ async function describeClock(name: string, url: string | null, reader: Identity 
   return `  ${name} ${wallMs ? `shows ${formatClock(wallMs)}` : 'does not report its time'}`;
 }
 
-/** Returns null if the host does not answer.  */
+/** Returns null if the host does not answer. */
 async function readState({ url }: Host, reader: Identity | null): Promise<PodAbsence | null> {
   try {
     const { self } = (await readFrom(url, '/v1/pod-hosts', reader)) as { self?: PodAbsence };

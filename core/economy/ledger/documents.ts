@@ -33,7 +33,7 @@ const useTerms = {
   /** Hash of the subscriber, request id, content and deadline. A retry through any gateway has the same id (R2-7). */
   id: documentId,
   subscriber: peer,
-  /** When the gateway accepted the request, by its own clock (R2-8).  */
+  /** When the gateway accepted the request, by its own clock (R2-8). */
   wallUs: integer,
   contextTokens: integer,
   generatedTokens: integer,

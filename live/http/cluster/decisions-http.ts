@@ -26,7 +26,7 @@ interface DecisionsResponse {
   /** Node names by id. They are not signed. */
   readonly names: Readonly<Record<string, string>>;
   readonly documents: readonly unknown[];
-  /** The signatures of waiting continuations.  */
+  /** The signatures of waiting continuations. */
   readonly endorsements: readonly unknown[];
   /** During a fork, the stored decisions beyond the conflicting ones. */
   readonly suspended?: readonly unknown[];

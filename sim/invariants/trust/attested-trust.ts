@@ -67,7 +67,7 @@ export function surelyHasTrust(world: World, peer: number, least: number): boole
 
 /** Returns the trust level that a node must assume for itself: a valid level from an index node, or else the attested level. */
 export function ownLevelOf(world: World, machine: Machine): number {
-  const { reportedLevel: reportedLevel, reportedUntilUs: reportedUntilUs } = machine.node.presence;
+  const { reportedLevel, reportedUntilUs } = machine.node.presence;
   const ceiling = ceilingAppliedBy(world, machine, machine.peer);
   if (world.stepper.clockOf(machine).monoUs >= reportedUntilUs) {
     const needsAudit = mayNeedAudit(world, machine);

@@ -1,4 +1,4 @@
-/** Names ledger documents as operators know them.  */
+/** Names ledger documents as operators know them. */
 import type { LedgerDocument, Reversal, Subscription } from '../../../core/economy/ledger/documents.ts';
 import { isMeasure, type MeasureKind } from '../../../core/economy/ledger/measures.ts';
 import { isMemo } from '../../../core/economy/ledger/memos.ts';

@@ -5,7 +5,7 @@ import { cacheLayersOf, kvBytesOf } from './kv-cache.ts';
 import { DEFAULT_MEMORY_SHARE, kvCapacityOf, usableBytesOf, weightBytesOf, type Server } from './memory.ts';
 import { EstimateError } from './model-config.ts';
 import { WEIGHT_BYTES } from './precision.ts';
-import { formatBytes, formatNumber } from '../../../formats/quantity-text.ts';
+import { counted, formatBytes, formatNumber } from '../../../formats/quantity-text.ts';
 
 /** A server that cannot hold one request of this size does not count as fitting. */
 const MIN_CONTEXT = 2_048;
@@ -55,7 +55,7 @@ export function describeMemory(server: Server): string[] {
   if (layers === undefined) return [`${weights} ${formatNumber(capacity)} tokens of context`];
   const describeRequests = (tokens: number): string => {
     const count = Math.floor(capacity / cacheTokensOf(layers, tokens));
-    return `${formatNumber(count)} ${count === 1 ? 'request' : 'requests'} of ${formatNumber(tokens)} tokens`;
+    return `${counted(count, 'request')} of ${formatNumber(tokens)} tokens`;
   };
   const longest = Math.min(longestContextOf(layers, capacity), server.shape.contextLimit ?? Infinity);
   if (longest <= MIN_CONTEXT || longest === Infinity)

@@ -1,7 +1,7 @@
 import { expect } from 'chai';
 import { once } from 'node:events';
 import { mkdtempSync, rmSync } from 'node:fs';
-import { createServer, type Server } from 'node:http';
+import { createServer, type RequestListener, type Server } from 'node:http';
 import https from 'node:https';
 import type { AddressInfo } from 'node:net';
 import { tmpdir } from 'node:os';
@@ -70,7 +70,7 @@ describe('a request to a server with a private certificate', () => {
     return `127.0.0.1:${(server.address() as AddressInfo).port}`;
   }
 
-  async function serveTrusted(respond, port = 0) {
+  async function serveTrusted(respond: RequestListener, port = 0) {
     const folder = mkdtempSync(join(tmpdir(), 'watershed-certificate-'));
     const { pem } = loadCertificate(folder, usersSchema.parse({}), pino({ enabled: false }));
     rmSync(folder, { recursive: true });

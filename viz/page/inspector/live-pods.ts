@@ -1,7 +1,8 @@
+import { counted } from '../../../formats/quantity-text.ts';
 import type { Frame } from '../../../sim/record/frame.ts';
 import { headingOf, messageOf, rowOf, textOf } from '../elements.ts';
 import { nodesOf, podsIn, STATE_LABELS } from '../nodes.ts';
-import { countOf, shortNodeName } from '../../words/sentences.ts';
+import { shortNodeName } from '../../words/sentences.ts';
 import type { Store } from '../store.ts';
 
 /** Lists the pod hosts of a live federation with their replica counts. Hosts reveal pod names only to owners. */
@@ -29,13 +30,13 @@ function drawHost(store: Store, host: number): HTMLElement {
     ...(short === 0 ? [] : [`${short} under-replicated`]),
     ...(deleting === 0
       ? []
-      : [`${countOf(deleting, 'deletion')} not confirmed by ${awaitedBy(store, host)}`]),
+      : [`${counted(deleting, 'deletion')} not confirmed by ${awaitedBy(store, host)}`]),
   ];
   button.append(
     textOf('entry-name', shortNodeName(name)),
     textOf(
       'entry-note',
-      counts === undefined ? STATE_LABELS[frame?.states[host] ?? 'starting'] : countOf(held, 'pod'),
+      counts === undefined ? STATE_LABELS[frame?.states[host] ?? 'starting'] : counted(held, 'pod'),
     ),
     textOf('entry-detail', parts.join(' · ')),
   );

@@ -1,3 +1,4 @@
+import { counted } from '../../../formats/quantity-text.ts';
 import { viewStandings } from '../../data/standings.ts';
 import { formatClock } from '../../words/clock.ts';
 import { element, headingOf, messageOf, rowOf, textOf } from '../elements.ts';
@@ -12,7 +13,7 @@ import {
   membershipIn,
   STATE_LABELS,
 } from '../nodes.ts';
-import { countOf, labelOfCluster, shortNodeName } from '../../words/sentences.ts';
+import { labelOfCluster, shortNodeName } from '../../words/sentences.ts';
 import type { Store } from '../store.ts';
 import { TRUST_LEVELS } from '../../words/trust.ts';
 
@@ -28,7 +29,7 @@ export function drawCluster(store: Store, name: string): HTMLElement[] {
   const jobs = nodes.reduce((sum, node) => sum + (frame?.loads[node] ?? 0), 0);
   return [
     paragraphOf(`${cluster.region}, as of ${formatClock(positionUs, true)}`, 'as-of'),
-    paragraphOf(`${up} of ${countOf(nodes.length, 'node')} up, ${countOf(jobs, 'job')} running or queued.`),
+    paragraphOf(`${up} of ${counted(nodes.length, 'node')} up, ${counted(jobs, 'job')} running or queued.`),
     ...(nodes.length <= MAX_LISTED ? [listNodes(store, nodes)] : summariseNodes(store, nodes)),
   ];
 }
@@ -88,7 +89,7 @@ function listNodes({ header, index, frames, trusts }: Store, nodes: readonly num
     const parts = [
       ...(state === 'up' ? [] : [STATE_LABELS[state]]),
       ...(membership === null ? [] : [MEMBERSHIP_LABELS[membership]]),
-      ...(load === 0 ? [] : [countOf(load, 'job')]),
+      ...(load === 0 ? [] : [counted(load, 'job')]),
     ];
     button.dataset['state'] = state;
     button.append(

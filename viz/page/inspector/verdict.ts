@@ -1,10 +1,9 @@
 import { describePieces } from '../../../sim/base/stream-pieces.ts';
 import { element, headingOf, messageOf, textOf } from '../elements.ts';
 import { drawEvent } from '../event-rows.ts';
-import { amountOf } from '../sentence.ts';
 import type { RunSummary, Store } from '../store.ts';
 import { paragraphOf } from './members.ts';
-import { formatNumber } from '../../../formats/quantity-text.ts';
+import { counted, formatNumber } from '../../../formats/quantity-text.ts';
 
 type Counted = readonly [name: string, count: NonNullable<RunSummary['invariants']>[string]];
 
@@ -58,9 +57,8 @@ function listOf(rows: readonly HTMLElement[]): HTMLElement {
 function drawInvariant({ header, summary }: Store, [name, { checked, violated }]: Counted): HTMLElement {
   const statement = header.guarantees?.find((one) => one.name === name)?.statement ?? '';
   const isLost = summary?.beyondModel?.losses.some(({ invariant }) => invariant === name) === true;
-  const passed = isLost ? 'lost beyond the fault model' : `held in ${amountOf(checked, 'check')}`;
-  const result =
-    violated === 0 ? passed : `failed ${formatNumber(violated)} of ${amountOf(checked, 'check')}`;
+  const passed = isLost ? 'lost beyond the fault model' : `held in ${counted(checked, 'check')}`;
+  const result = violated === 0 ? passed : `failed ${formatNumber(violated)} of ${counted(checked, 'check')}`;
   const sentence = statement === '' ? '' : `${statement[0].toUpperCase()}${statement.slice(1)}.`;
   return element(
     'li',

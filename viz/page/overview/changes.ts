@@ -1,19 +1,11 @@
 /** Topics for model releases, trust levels, membership and agents. */
+import { counted } from '../../../formats/quantity-text.ts';
 import { labelOf } from '../../words/outcomes.ts';
 import { affects, overlaps } from '../partitions.ts';
 import type { TimelineEvent } from '../store.ts';
 import type { Evidence } from './evidence.ts';
 import { nameFault } from './faults.ts';
-import {
-  amountOf,
-  listOf,
-  nodeLink,
-  say,
-  timeLink,
-  formatTimes,
-  type Phrase,
-  type Topic,
-} from '../sentence.ts';
+import { listOf, nodeLink, say, timeLink, formatTimes, type Phrase, type Topic } from '../sentence.ts';
 
 function eventsOf({ happenings }: Evidence, kind: TimelineEvent['kind']): TimelineEvent[] {
   return happenings.filter((event) => event.kind === kind);
@@ -58,7 +50,7 @@ export function trustTopic(evidence: Evidence): Topic | null {
   if (first === undefined) return null;
   const opening = { view: 'map', atUs: first.atUs, options: { tab: 'trust' } };
   const nodes = {
-    text: amountOf(new Set(changes.map(({ subject }) => subject!.name)).size, 'node'),
+    text: counted(new Set(changes.map(({ subject }) => subject!.name)).size, 'node'),
     ...opening,
   };
   return { weight: 51, what: say`The trust level of ${nodes} changed.`, why: [quote(first)], opening };
@@ -76,7 +68,7 @@ export function membershipTopic(evidence: Evidence): Topic | null {
   const cause = fault === undefined ? [] : say`, during ${nameFault(header, fault)}`;
   return {
     weight: 30,
-    what: say`${amountOf(count, 'node')} ${count === 1 ? 'was' : 'were'} declared dead, and ${returned} rejoined.`,
+    what: say`${counted(count, 'node')} ${count === 1 ? 'was' : 'were'} declared dead, and ${returned} rejoined.`,
     why: [say`The first was ${nodeLink(header, node, first.atUs)} at ${timeLink(first.atUs)}${cause}.`],
     opening: { view: 'map', atUs: first.atUs },
   };
@@ -88,6 +80,6 @@ export function agentsTopic({ summary }: Evidence): Topic | null {
   const results = Object.entries(ended)
     .sort((left, right) => right[1] - left[1])
     .map(([state, count]) => say`${count} ended as “${labelOf(state)}”`);
-  const what = say`Users started ${amountOf(total, 'agent')} (multi-step jobs)${results.length === 0 ? '' : ': '}${listOf(results, 6)}.`;
+  const what = say`Users started ${counted(total, 'agent')} (multi-step jobs)${results.length === 0 ? '' : ': '}${listOf(results, 6)}.`;
   return { weight: 57, what, why: [], opening: { view: 'map' } };
 }

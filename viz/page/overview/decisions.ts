@@ -1,3 +1,4 @@
+import { counted } from '../../../formats/quantity-text.ts';
 import type { TariffReport } from '../../../sim/checks/money.ts';
 import type { ProposalHistory } from '../../../sim/record/decisions.ts';
 import { formatSpan } from '../../words/clock.ts';
@@ -16,7 +17,7 @@ import { describeConditions } from '../../decisions/protocol-changes.ts';
 import { openingOf, stateDecision } from './decision-sentence.ts';
 import type { Evidence } from './evidence.ts';
 import { nameFault } from './faults.ts';
-import { amountOf, listOf, say, timeLink, type Phrase, type Topic } from '../sentence.ts';
+import { listOf, say, timeLink, type Phrase, type Topic } from '../sentence.ts';
 
 /** Counting normally takes a few seconds. A longer wait needs an explanation. */
 const LATE_US = 15_000_000;
@@ -54,7 +55,7 @@ export function otherDecisionsTopic(evidence: Evidence): Topic | null {
   const [second, ...rest] = others;
   const passed = rest.filter((one) => findStatus(one, endUs) === 'passed').length;
   const more =
-    rest.length === 0 ? [] : say`; ${passed} of ${amountOf(rest.length, 'further proposal')} passed`;
+    rest.length === 0 ? [] : say`; ${passed} of ${counted(rest.length, 'further proposal')} passed`;
   return {
     weight: WEIGHT - 1,
     what: say`${stateDecision(evidence, second)}${more}.`,
@@ -193,10 +194,10 @@ function explainCount(proposal: ProposalHistory, atUs: number): Phrase[] {
   const { yes, no, abstained, votesNeeded, yesNeeded } = entry;
   const cast = yes + no + abstained;
   if (cast < votesNeeded)
-    return [say`Only ${amountOf(cast, 'operator')} voted, and the quorum is ${votesNeeded}.`];
-  const quorum = say`It needed a quorum of ${amountOf(votesNeeded, 'vote')}`;
+    return [say`Only ${counted(cast, 'operator')} voted, and the quorum is ${votesNeeded}.`];
+  const quorum = say`It needed a quorum of ${counted(votesNeeded, 'vote')}`;
   if (proposal.candidates !== undefined) return [say`${quorum}, and a candidate who voted.`];
-  return [say`${quorum} and, with ${cast} cast, ${amountOf(yesNeeded, 'yes vote')}.`];
+  return [say`${quorum} and, with ${cast} cast, ${counted(yesNeeded, 'yes vote')}.`];
 }
 
 function explainEffect({ decisions, summary, endUs }: Evidence, proposal: ProposalHistory): Phrase[] {

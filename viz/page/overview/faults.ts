@@ -1,3 +1,4 @@
+import { counted } from '../../../formats/quantity-text.ts';
 import type { ByzantineNode, FrameHeader } from '../../../sim/record/frame.ts';
 import { describeBehaviour } from '../../words/byzantine.ts';
 import { formatClock } from '../../words/clock.ts';
@@ -6,7 +7,7 @@ import { findIsolated } from '../partitions.ts';
 import type { ShownFault } from '../store.ts';
 import { COUNTER_LABELS } from '../../../core/wording/tables/membership.ts';
 import type { Evidence } from './evidence.ts';
-import { amountOf, listOf, nodeLink, say, formatTimes, type Phrase, type Topic } from '../sentence.ts';
+import { listOf, nodeLink, say, formatTimes, type Phrase, type Topic } from '../sentence.ts';
 
 /** A fault's link seeks to this long after its start, when its effects are visible. */
 const VISIBLE_US = 1_000_000;
@@ -44,7 +45,7 @@ export function byzantineTopic({ header, summary, happenings }: Evidence): Topic
   const acts = (summary?.malice ?? []).reduce((sum, { affected }) => sum + affected, 0);
   const rejected = Object.entries(summary?.refused ?? {}).sort((left, right) => right[1] - left[1]);
   const atUs = happenings.find(({ kind, atUs: at }) => kind === 'trust' && at >= first.fromUs)?.atUs;
-  const who = others.length === 0 ? 'It' : `It and ${amountOf(others.length, 'other Byzantine node')}`;
+  const who = others.length === 0 ? 'It' : `It and ${counted(others.length, 'other Byzantine node')}`;
   const reasons = listOf(
     rejected.slice(0, 2).map(([reason, count]) => say`${count} as “${COUNTER_LABELS[reason] ?? reason}”`),
   );
@@ -59,7 +60,7 @@ export function byzantineTopic({ header, summary, happenings }: Evidence): Topic
 
 /** Describes the injected faults, or says that there were none. Every run has this topic. */
 export function faultsTopic({ header, faults, endUs }: Evidence): Topic {
-  const size = `${amountOf(header.nodes.length, 'node')} in ${amountOf(header.clusters.length, 'cluster')}`;
+  const size = `${counted(header.nodes.length, 'node')} in ${counted(header.clusters.length, 'cluster')}`;
   const ran = say`${size} ran until ${formatClock(endUs)}`;
   const [first] = faults.toSorted((left, right) => left.atUs - right.atUs);
   const count = faults.length === 1 ? '' : `${faults.length} faults, starting with `;

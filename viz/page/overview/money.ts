@@ -1,10 +1,11 @@
+import { counted } from '../../../formats/quantity-text.ts';
 import type { DebtReport } from '../../../sim/people/economy/creditors.ts';
 import { findDebtRefusals, type FailureGroup } from '../../data/failures.ts';
 import { describeMonthLength, formatMoney } from '../../words/money.ts';
 import { labelOfCluster } from '../../words/sentences.ts';
 import type { Evidence } from './evidence.ts';
 import { exampleLink } from './requests.ts';
-import { amountOf, clusterLink, listOf, say, timeLink, type Phrase, type Topic } from '../sentence.ts';
+import { clusterLink, listOf, say, timeLink, type Phrase, type Topic } from '../sentence.ts';
 
 /** A gap between refusals that is shorter than this does not count as a pause. */
 const PAUSE_US = 5_000_000;
@@ -22,7 +23,7 @@ export function debtTopic(evidence: Evidence): Topic | null {
   const debtors = listOf(clusters.map((name) => clusterLink(header, name, 'money')));
   const creditor = debt === undefined ? 'another cluster' : clusterLink(header, debt.creditor, 'money');
   const refused = {
-    text: amountOf(count, 'request'),
+    text: counted(count, 'request'),
     view: 'requests',
     options: { outcome: refusals.outcome },
   };
@@ -103,13 +104,13 @@ export function moneyTopic({ header, summary, endUs }: Evidence): Topic | null {
   const [poorest, richest] = [quintiles[0], quintiles.at(-1)!].map((one) =>
     one === undefined
       ? []
-      : say`${(one.sharePpm / 10_000).toFixed(1)} % of their income${isSkipping ? ` and skipped ${amountOf(one.forgone, 'request')}` : ''}`,
+      : say`${(one.sharePpm / 10_000).toFixed(1)} % of their income${isSkipping ? ` and skipped ${counted(one.forgone, 'request')}` : ''}`,
   );
   const burden = say`poorest fifth of subscribers paid ${poorest}${isSkipping ? ' because of the price' : ''}; the richest fifth paid ${richest}.`;
   return {
     weight: 55,
     guarantees: ['bills-true', 'books-balanced', 'lifelines-first'],
-    what: say`In ${amountOf(months.length, 'billing month')}${length === null ? '' : ` (${length})`}, ${name} charged its subscribers ${amount(charged(cluster))}${cash}${excess}.`,
+    what: say`In ${counted(months.length, 'billing month')}${length === null ? '' : ` (${length})`}, ${name} charged its subscribers ${amount(charged(cluster))}${cash}${excess}.`,
     ...(quintiles.length < 2
       ? { why: [] }
       : { why: [say`Its ${burden}`], brief: say`In ${name}, the ${burden}` }),

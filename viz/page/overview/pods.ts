@@ -1,3 +1,4 @@
+import { counted } from '../../../formats/quantity-text.ts';
 import { formatSpan } from '../../words/clock.ts';
 import { labelOfPodFailure, reasonOf } from '../../words/outcomes.ts';
 import { shortNodeName } from '../../words/sentences.ts';
@@ -5,16 +6,7 @@ import { affects, overlaps } from '../partitions.ts';
 import type { Deletion, Evidence } from './evidence.ts';
 import { nameFault } from './faults.ts';
 import { exampleLink } from './requests.ts';
-import {
-  amountOf,
-  listOf,
-  nodeLink,
-  say,
-  timeLink,
-  type Link,
-  type Phrase,
-  type Topic,
-} from '../sentence.ts';
+import { listOf, nodeLink, say, timeLink, type Link, type Phrase, type Topic } from '../sentence.ts';
 
 const POD_LIST = { view: 'map', options: { tab: 'pods' } };
 
@@ -28,7 +20,7 @@ const podsOf = (names: readonly string[]): string => (names.length === 1 ? 'pod'
 export function podsTopic(evidence: Evidence): Topic | null {
   const { header, summary, pods, slowestDeletion, endUs } = evidence;
   if (header.pods === undefined || header.pods.length === 0) return null;
-  const all = say`${{ text: amountOf(header.pods.length, 'pod'), ...POD_LIST }} (personal data stores)`;
+  const all = say`${{ text: counted(header.pods.length, 'pod'), ...POD_LIST }} (personal data stores)`;
   const inState = (state: string): string[] =>
     pods.filter((pod) => pod.state === state).map(({ name }) => name);
   const [deleted, deleting, lost, short] = ['deleted', 'deleting', 'lost', 'short'].map(inState);
@@ -47,7 +39,7 @@ export function podsTopic(evidence: Evidence): Topic | null {
   ];
   const asked = deleted.length + deleting.length;
   if (asked === 0) {
-    const requests = amountOf(summary?.pods?.total ?? 0, 'request');
+    const requests = counted(summary?.pods?.total ?? 0, 'request');
     const what = summary === null ? say`The run has ${all}.` : say`Users sent ${requests} to ${all}.`;
     return {
       weight: lost.length > 0 ? 75 : 45,
@@ -102,7 +94,7 @@ function describeFailures({ failures }: Evidence): Phrase[] {
   const [group] = failures.pods;
   if (group === undefined) return [];
   const failed = failures.pods.reduce((sum, { count }) => sum + count, 0);
-  const all = amountOf(failed, 'failed pod request');
+  const all = counted(failed, 'failed pod request');
   const share =
     failed === group.count ? say`${failed === 1 ? 'The' : 'All'} ${all}` : say`Of ${all}, ${group.count}`;
   const reason = group.reason === '' ? reasonOf(group.outcome) : group.reason;

@@ -1,3 +1,4 @@
+import { counted } from '../../../formats/quantity-text.ts';
 import type { FailureGroup } from '../../data/failures.ts';
 import { formatSpan } from '../../words/clock.ts';
 import { labelOf, reasonOf } from '../../words/outcomes.ts';
@@ -5,16 +6,7 @@ import { shortNodeName } from '../../words/sentences.ts';
 import type { ShownFault } from '../store.ts';
 import type { Evidence } from './evidence.ts';
 import { nameFault } from './faults.ts';
-import {
-  amountOf,
-  clusterLink,
-  listOf,
-  say,
-  timeLink,
-  type Link,
-  type Phrase,
-  type Topic,
-} from '../sentence.ts';
+import { clusterLink, listOf, say, timeLink, type Link, type Phrase, type Topic } from '../sentence.ts';
 
 /** Requests that end this soon after a fault still count as failing during it. */
 const RECOVERY_US = 10_000_000;
@@ -32,7 +24,7 @@ export function requestsTopic(evidence: Evidence): Topic | null {
   const { total, answered, failed, open } = countRequests(evidence);
   if (total === 0) return null;
   const share = Math.floor((1_000 * answered) / total) / 10;
-  const count = { text: amountOf(total, open === 0 ? 'request' : 'finished request'), view: 'requests' };
+  const count = { text: counted(total, open === 0 ? 'request' : 'finished request'), view: 'requests' };
   const { p50 = null, p95 = null } = summary?.latencyMs ?? {};
   const latency =
     p50 === null || p95 === null

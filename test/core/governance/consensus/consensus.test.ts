@@ -45,7 +45,7 @@ describe('validator consensus (R8.2-5)', () => {
 
   it('is idle while there is nothing to decide', () => {
     const { consensus, ask, wakeAtUs } = advanceHeight(beginHeight(1, 0), QUIET, 0);
-    expect({ consensus: consensus, ask, wakeAtUs }).to.deep.equal({
+    expect({ consensus, ask, wakeAtUs }).to.deep.equal({
       consensus: beginHeight(1, 0),
       ask: [],
       wakeAtUs: Number.MAX_SAFE_INTEGER,

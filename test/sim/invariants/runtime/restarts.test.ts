@@ -88,7 +88,7 @@ describe('invariants for cached and persisted state', () => {
         kind: REFUSED,
         from,
         to,
-        body: { code: 3, retryAfterUs, rejected: rejected, detail: '' },
+        body: { code: 3, retryAfterUs, rejected, detail: '' },
       });
       if (to === unrestricted.user) invariant.onSent(world, envelope);
       else invariant.onHandled(world, envelope);

@@ -1,7 +1,7 @@
+import { counted } from '../../../../formats/quantity-text.ts';
 import type { RequestTrace } from '../../../../sim/record/frame.ts';
 import type { AskTargets } from '../../../data/ask-targets.ts';
 import { formatSpan } from '../../../words/clock.ts';
-import { countOf } from '../../../words/sentences.ts';
 import type { PageView, ViewContext } from '../../page-view.ts';
 import type { Store } from '../../store.ts';
 import { ask, findTraceId, readTargets, type Outcome, type Question } from './gateway-client.ts';
@@ -213,7 +213,7 @@ function describeOutcome({
   const time = formatSpan(timings!.totalMs * 1_000);
   const limit = answer.finishReason === 'length' ? ' The token limit cut the answer short.' : '';
   const work =
-    answer.text === undefined ? 'computed an embedding' : `generated ${countOf(tokens!.generated, 'token')}`;
+    answer.text === undefined ? 'computed an embedding' : `generated ${counted(tokens!.generated, 'token')}`;
   const billed =
     receipt === undefined
       ? 'Nobody is billed.'

@@ -5,6 +5,7 @@ import type {
   SettingRecord,
   TrackRecord,
 } from '../../../../sim/record/decisions.ts';
+import { counted } from '../../../../formats/quantity-text.ts';
 import { formatClock } from '../../../words/clock.ts';
 import { findRules, findVoter, isContested, isVotedOn } from '../../../decisions/proposal-status.ts';
 import { findCouncilSettings } from '../../guidance.ts';
@@ -16,7 +17,7 @@ import {
   formatValue,
 } from '../../../decisions/decision-text.ts';
 import { nodesOf } from '../../nodes.ts';
-import { countOf, shortNodeName } from '../../../words/sentences.ts';
+import { shortNodeName } from '../../../words/sentences.ts';
 import type { Store } from '../../store.ts';
 import { linkOf, tableOf } from '../../table.ts';
 import { element } from '../../elements.ts';
@@ -38,7 +39,7 @@ export function drawCurrentRules(
       ),
     ];
   const { held, refused } = findCouncilSettings(decisions, rules, store.positionUs);
-  const admission = `A new node joins the cluster with the signature of ${countOf(rules.threshold, 'operator')}.`;
+  const admission = `A new node joins the cluster with the signature of ${counted(rules.threshold, 'operator')}.`;
   const selected = store.selection?.kind === 'node' ? store.selection.name : null;
   return [
     ...drawConflicts(decisions, cluster, store.positionUs),
@@ -82,7 +83,7 @@ function drawLaggingNodes({ header, frames, index }: Store, cluster: string): HT
   const late = (frames[index]?.behind ?? []).filter(([node]) => own.includes(node));
   if (late.length === 0) return [];
   const names = late.map(
-    ([node, lacks]) => `${shortNodeName(header.nodes[node].name)} (${countOf(lacks, 'decision')})`,
+    ([node, lacks]) => `${shortNodeName(header.nodes[node].name)} (${counted(lacks, 'decision')})`,
   );
   const message = element('p', 'message', `Nodes missing the latest decisions: ${names.join(', ')}`);
   message.classList.add('unheard');
@@ -174,7 +175,7 @@ function drawOperators(
 
 function describeValidators({ operators, quorum }: RulesSnapshot): string {
   const validators = new Set(operators.map(({ node }) => node)).size;
-  return `Operators vote, and their validator nodes count the ballots. Whatever the turnout, ${quorum} of ${countOf(validators, 'validator')} must sign the count.`;
+  return `Operators vote, and their validator nodes count the ballots. Whatever the turnout, ${quorum} of ${counted(validators, 'validator')} must sign the count.`;
 }
 
 /** What each kind of change decides, where its name does not say so. */

@@ -1,3 +1,4 @@
+import { counted } from '../../../../formats/quantity-text.ts';
 import { viewStandings } from '../../../data/standings.ts';
 import {
   type StatusView,
@@ -21,7 +22,7 @@ import { drawLivePods } from '../../inspector/live-pods.ts';
 import type { ViewContext } from '../../page-view.ts';
 import { rovingFocus } from '../../roving-focus.ts';
 import { formatClock } from '../../../words/clock.ts';
-import { countOf, labelOfCluster, nameHosts, shortNodeName } from '../../../words/sentences.ts';
+import { labelOfCluster, nameHosts, shortNodeName } from '../../../words/sentences.ts';
 import type { Store } from '../../store.ts';
 import { ServerUnreachable } from '../../source/source.ts';
 import { TRUST_LEVELS } from '../../../words/trust.ts';
@@ -200,7 +201,7 @@ export class Lists {
         items.push(headingOf(shortNodeName(model), nodes, 'node'));
       }
       const { button, item } = rowOf('model', row.model);
-      const count = countOf(row.nodes.length, 'node');
+      const count = counted(row.nodes.length, 'node');
       const [name, note] =
         row.nodes.length === 0
           ? ['Not running', `version ${row.version}`]

@@ -2,8 +2,9 @@ import { geoGraticule10, geoPath, select, type Selection } from 'd3';
 import { feature } from 'topojson-client';
 import type { GeometryCollection, Topology } from 'topojson-specification';
 import land from 'world-atlas/land-110m.json' with { type: 'json' };
+import { counted } from '../../../../formats/quantity-text.ts';
 import type { Frame } from '../../../../sim/record/frame.ts';
-import { countOf, shortNodeName } from '../../../words/sentences.ts';
+import { shortNodeName } from '../../../words/sentences.ts';
 import { drawDropdown } from '../../choice.ts';
 import { NodeConditions } from '../../node-conditions.ts';
 import { MEMBERSHIP_LABELS, nodesOf } from '../../nodes.ts';
@@ -196,7 +197,7 @@ export class WorldMap {
     const isBare = layout.cell === null && !layout.isCompact;
     this.clusters.select('.jobs').text(({ marks }) => {
       const jobs = marks.reduce((sum, { node }) => sum + (frame?.loads[node] ?? 0), 0);
-      return jobs === 0 && !layout.isCompact ? '' : isBare ? String(jobs) : countOf(jobs, 'job');
+      return jobs === 0 && !layout.isCompact ? '' : isBare ? String(jobs) : counted(jobs, 'job');
     });
     // The visible text is the accessible name, so that voice control finds the cluster.
     this.clusters.attr('aria-description', (place) => this.describe(place).slice(1).join('; '));
@@ -225,7 +226,7 @@ export class WorldMap {
     const { header } = this.store;
     const { frame } = this;
     const { label, region } = header.clusters[cluster];
-    const lines = [label, `${region}, ${countOf(marks.length, 'node')}`];
+    const lines = [label, `${region}, ${counted(marks.length, 'node')}`];
     if (frame === null) return lines;
     const jobs = marks.reduce((sum, { node }) => sum + frame.loads[node], 0);
     const views = new Map(frame.regards);
@@ -240,6 +241,6 @@ export class WorldMap {
       return `${shortNodeName(header.nodes[node].name)}: ${words.join(', ')}`;
     });
     const rest = unwell.length > named.length ? [`and ${unwell.length - named.length} more`] : [];
-    return [...lines, `${countOf(jobs, 'job')} running or queued`, ...named, ...rest];
+    return [...lines, `${counted(jobs, 'job')} running or queued`, ...named, ...rest];
   }
 }

@@ -9,8 +9,9 @@ import {
   type Selection,
   type SymbolType,
 } from 'd3';
+import { counted } from '../../../../formats/quantity-text.ts';
 import type { Frame, FrameHeader, Standings } from '../../../../sim/record/frame.ts';
-import { countOf, shortNodeName } from '../../../words/sentences.ts';
+import { shortNodeName } from '../../../words/sentences.ts';
 import { CONDITION_LABELS, type Condition } from '../../node-conditions.ts';
 import { clipText, widthOf } from '../../text-width.ts';
 import { describeNode, MAIN_TYPES, mainTypeRank } from '../../nodes.ts';
@@ -169,7 +170,7 @@ export function updateMarks(
       ...own.map((one) => CONDITION_LABELS[one]),
       ...(state === 'up' ? [] : [state]),
       ...(view === undefined ? [] : [MEMBERSHIP_WORDS[view]]),
-      ...(load === 0 ? [] : [countOf(load, 'job')]),
+      ...(load === 0 ? [] : [counted(load, 'job')]),
     ];
     const all = words.length === 0 ? header.nodes[node].types.map((type) => type.replace('-', ' ')) : words;
     group.select('.node-status').text(fitWords(all, cell.width - CELL_GAP - 4));
