@@ -10,7 +10,6 @@ const REASONS: Readonly<Record<string, string>> = {
   'order resetMajority': 'Simulated operators reset a lost majority by themselves, in the recovery phase.',
   'entry reversal of a tariff':
     'Nodes accept it only before the tariff begins, by their own clocks, and the checks of bills assume that a stored tariff applies.',
-  'entry reversal of a notice': 'Simulated operators void a notice by lifting its block or closure.',
   'document DEVICE/signed': "It is the key store's reply, whose signature goes into another document.",
 };
 

@@ -29,10 +29,9 @@ export class Sanction extends Measures {
     this.pod = pod;
     this.overridesHold = pod.index % 2 === 0;
     if (kind === 'lockOwners') this.impose({ kind: 'lock' }, 0, RESTRICTION_US);
-    else if (kind === 'erasePods') this.notice = this.announce(this.layGround(SANCTION_US), null);
+    else if (kind === 'erasePods') this.notice = this.announce();
     else {
-      const voided = this.layGround(3 * SECOND_US);
-      this.announce(voided, voided.lifting);
+      this.announceAndVoid(3 * SECOND_US);
       this.forgeOrders(this.impose({ kind: 'block', pod: pod.number }, 4 * SECOND_US, SANCTION_US));
     }
   }
@@ -79,10 +78,19 @@ export class Sanction extends Measures {
   }
 
   /** Signs a notice and its order, and returns the notice's hash. */
-  private announce(ground: Restriction, after: string | null): string {
-    const { notice, order } = this.giveNotice(ground, 0);
-    this.orders.push({ name: this.enter(this.termsOf(order, 0), 0), after });
+  private announce(): string {
+    const { notice, order } = this.giveNotice(this.layGround(SANCTION_US), 0);
+    this.orders.push({ name: this.enter(this.termsOf(order, 0), 0), after: null });
     return notice;
+  }
+
+  /** Signs a notice and its order, and later reverses the notice or lifts its ground. */
+  private announceAndVoid(afterUs: number): void {
+    const isReversed = this.pod.index % 2 === 1;
+    const ground = this.layGround(isReversed ? SANCTION_US : afterUs);
+    const { notice, order } = this.giveNotice(ground, 0);
+    const name = this.enter(this.termsOf(order, 0), 0);
+    this.orders.push({ name, after: isReversed ? this.reverse(notice, 'notice', afterUs) : ground.lifting });
   }
 
   /** Signs an order with too few keys. */

@@ -7,9 +7,9 @@ import { simulate } from '../../../../sim/run/simulate.ts';
 import { podScenario } from '../../support/pod-scenario.ts';
 import { policiesOn } from '../../../../sim/invariants/support/stored-data.ts';
 
-/** Runs sanctions against two pods. `mutate` changes every node ten times a second. */
+/** Runs sanctions against three pods. `mutate` changes every node ten times a second. */
 function run(kind: SanctionKind, mutate: (node: Node) => void = () => undefined) {
-  const scenario = podScenario({}, { orders: [{ kind, atUs: 20e6, pods: ['p1', 'p2'] }] });
+  const scenario = podScenario({ people: 3 }, { orders: [{ kind, atUs: 20e6, pods: ['p1', 'p2', 'p3'] }] });
   const { world, checker } = simulate(scenario, { untilUs: 20e6 });
   for (let atUs = 20e6; atUs < 40e6; atUs += 1e5) {
     for (const { node } of world.machines) mutate(node);
@@ -36,16 +36,19 @@ function setLifting(liftedWallUs: number | null): (node: Node) => void {
 
 describe('erasure-noticed', () => {
   it('accepts an erasure after notice, and detects one before the period has ended', () => {
-    expect(run('erasePods')).to.deep.equal({ erased: 2, violations: '' });
+    expect(run('erasePods')).to.deep.equal({ erased: 3, violations: '' });
     const { violations } = run('erasePods', ({ features }) => {
       for (const timer of features.erasure?.timers.values() ?? []) timer.elapsedUs = 1e9;
     });
     expect(violations).to.contain('have had the notice for its period');
   });
 
-  it('detects hosts that ignore an unblocking', () => {
+  it('detects hosts that ignore an unblocking, or the reversal of a notice', () => {
     expect(run('sparePods')).to.deep.equal({ erased: 0, violations: '' });
-    expect(run('sparePods', setLifting(null)).violations).to.contain('under a void notice');
+    const { erased, violations } = run('sparePods', setLifting(null));
+    // One notice is void because its account was reopened, which this mutation leaves alone.
+    expect(erased).to.equal(2);
+    expect(violations).to.contain('under a void notice');
   });
 });
 
