@@ -62,16 +62,17 @@ export function listAccounts(options: AccountsOptions): Promise<number> {
     if (gap !== null) printError(`The balances may be incomplete: ${escapeControls(gap)}.`);
     const incomplete = gap ?? ledger.incomplete;
     if (csv !== undefined) {
-      const rows = accounts.map(({ id, name, state, balanceMicros, overdueMicros }) => [
+      const rows = accounts.map(({ id, name, state, isLocked, balanceMicros, overdueMicros }) => [
         id,
         name,
         state,
         ...[balanceMicros, overdueMicros].map((micros) => (micros === null ? '' : amountOf(micros))),
         currency,
+        String(isLocked),
       ]);
       writeOutput(
         csv,
-        toCsv([['id', 'name', 'state', 'balance', 'overdue', 'currency'], ...rows], excel),
+        toCsv([['id', 'name', 'state', 'balance', 'overdue', 'currency', 'locked'], ...rows], excel),
         force,
       );
     }

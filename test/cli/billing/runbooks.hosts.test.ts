@@ -131,6 +131,8 @@ describe('the runbooks for accounts', function () {
       'phone missing',
     );
     expect(await type('Reader', READ, 1)).to.contain('locked');
+    await type('', `ledger accounts --csv ${join(hosts.root, 'accounts.csv')}`);
+    expect(readFileSync(join(hosts.root, 'accounts.csv'), 'utf8')).to.match(/,Ada,open,.*,true$/m);
     await follow('Lost phone', 'Ada');
     await soon('Reader', READ);
     expect(await statusOf(token)).to.equal(401);

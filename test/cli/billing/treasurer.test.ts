@@ -66,7 +66,7 @@ describe('the treasurer', function () {
     await type('ledger --csv ~/books.csv --names');
     expect(readFileSync(join(folder, 'books-accounts.csv'), 'utf8')).to.contain(',EUR,Ann Lee\n');
     await type('ledger accounts --csv ~/list.csv --excel');
-    expect(readFileSync(join(folder, 'list.csv'), 'utf8')).to.contain(';Ann Lee;open;6,5;0;EUR');
+    expect(readFileSync(join(folder, 'list.csv'), 'utf8')).to.contain(';Ann Lee;open;6,5;0;EUR;false');
   });
 
   it('imports identical rows twice, but overlapping and reversed rows once', async () => {
