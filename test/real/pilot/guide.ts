@@ -1,8 +1,13 @@
-/** Reads the commands of the operator's guide, and hands them out in order. */
+/** Reads the commands of the operator's guide and the runbooks, and hands them out in order. */
 import { readFileSync } from 'node:fs';
 import { expect } from 'chai';
 
-const TEXT = readFileSync(new URL('../../../docs/guides/operators.md', import.meta.url), 'utf8');
+const read = (name: string) =>
+  readFileSync(new URL(`../../../docs/guides/${name}.md`, import.meta.url), 'utf8');
+const RUNBOOKS_TEXT = read('runbooks');
+const [SET_UP, SPECIAL_CASES] = read('operators').split(/^(?=## Special cases)/m);
+/** The pilot goes through the runbooks before the special cases. */
+const TEXT = SET_UP + RUNBOOKS_TEXT + SPECIAL_CASES;
 
 export interface Step {
   /** The text of the comment above the command, e.g. `Host A` or `Ann`. */
@@ -30,8 +35,9 @@ export function sectionOf(heading: string, page = TEXT): { text: string; steps: 
   return { text: text!.replace(/\s+/g, ' '), steps: readSteps(text!) };
 }
 
-const RUNBOOKS_TEXT = TEXT.split(/^## /m).find((part) => part.startsWith('Runbooks\n'))!;
-export const RUNBOOKS = [...RUNBOOKS_TEXT.matchAll(/^### (.+)/gm)].map(([, heading]) => heading!);
+export const RUNBOOKS = [...RUNBOOKS_TEXT.matchAll(/^## (?!Rare cases)(.+)/gm)].map(
+  ([, heading]) => heading!,
+);
 
 function readSteps(text: string): Step[] {
   return [...text.matchAll(/^```sh\n([^]*?)\n```$/gm)].flatMap(([, block]) =>
