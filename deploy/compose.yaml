@@ -8,10 +8,10 @@
 # Add `--profile monitoring` to `docker compose` to start Prometheus too.
 #
 # Back up daily to storage on another machine, here /mnt/backups, which user 1000 must be able to write. Export
-# WATERSHED_PASSPHRASE first. Encrypted pods cannot be restored without node.keys.
+# WATERSHED_PASSPHRASE first. Encrypted pods cannot be restored without the key file, node-ID.keys, which each backup updates there.
 #
 #   docker compose run --rm --env WATERSHED_PASSPHRASE --volume /mnt/backups:/backups watershed \
-#     node backup node "/backups/node-$(date +%F-%H%M%S).backup" --pod-keys /backups/node.keys
+#     node backup node "/backups/node-$(date +%F-%H%M%S).backup"
 name: watershed
 
 services:

@@ -86,9 +86,7 @@ export function reportAssessment(assessment: Assessment, occasion: Occasion): Ve
     printError(
       `warning: ${counted(lostBlobs, 'data file')} of published models cannot be restored: missing or damaged ${place}. Publish the models again if no other node has them.`,
     );
-  if (command === 'backup' && !hasKeyFile && hosts > 0 && keyless.length === 0)
-    printNote('no pod keys were saved. Add --pod-keys FILE before this node stores encrypted pods.');
-  if (hasLostRecords || keyless.length + damaged.length + lostBlobs > 0) return 'incomplete';
+  if (hasLostRecords || lostBlobs > 0 || whole.length + dependent.length < total) return 'incomplete';
   return dependent.length > 0 ? 'dependent' : 'whole';
 }
 
@@ -146,16 +144,17 @@ export function reportAccess({ hosts, summary }: Opened, folder: string, isVoide
 
 function explainMissingKeys({ command, hasKeyFile, isSalvage }: Occasion): [cause: string, remedy: string] {
   if (command === 'backup')
-    return hasKeyFile
-      ? ['neither the node nor the key file has the key', 'If you have an earlier key file, give that one.']
-      : ['no pod keys were saved', 'Repeat the backup with --pod-keys FILE.'];
-  const again = command === 'restore' ? 'Restore again into an empty folder' : 'Verify again';
+    return [
+      'neither the node nor the key file has the key',
+      'If you have an earlier key file, give it with --pod-keys.',
+    ];
+  const again = command === 'restore' ? 'Restore again into another folder' : 'Verify again';
   return hasKeyFile
     ? [
         'the key file lacks the key',
         `${again} with ${isSalvage ? 'an intact copy of ' : ''}the newest key file.`,
       ]
-    : ['no key file was given', `${again} with --pod-keys FILE, if you have one.`];
+    : ['no key file was found', `${again} with --pod-keys FILE, if you have one.`];
 }
 
 function nameOf({ pod, name }: ArchivedPod): string {

@@ -10,20 +10,15 @@ import { UnknownFormat } from '../../live/devices/stored-format.ts';
 import { UnstableCopy } from '../../live/devices/usage-database.ts';
 import { BackupError, DamageError, readKind } from '../../live/host/backup-format.ts';
 import { streamFile } from '../../live/host/backup-input.ts';
-import { checkKeysOf, readKeyFile, updateKeyFile } from '../../live/host/backup-keys.ts';
+import { updateKeyFile } from '../../live/host/backup-keys.ts';
 import { Backup, checkRecords } from '../../live/host/backup.ts';
 import { checkRestorable, restore, verify, type Opened, type Source } from '../../live/host/restore.ts';
 import { ProgressBar } from '../federation/models/progress.ts';
 import { checkOutput, describeFileError } from '../terminal/files.ts';
 import { printError, printLine, printNote, quoteForShell } from '../terminal/lines.ts';
 import { UsageError, CommandFailed, Interrupted } from '../terminal/usage.ts';
-import {
-  reportAccess,
-  reportAssessment,
-  reportDamage,
-  reportKeyFile,
-  type Verdict,
-} from './backup-report.ts';
+import { checkKeyFile, chooseKeyFile, findKeyFile, STREAM } from './backup-key-file.ts';
+import { reportAccess, reportAssessment, reportDamage, type Verdict } from './backup-report.ts';
 import { readPassphrase } from './passphrase.ts';
 import { printJson, type JsonOption } from '../terminal/json.ts';
 import { counted, formatNumber, formatBytes } from '../../formats/quantity-text.ts';
@@ -36,26 +31,26 @@ export interface BackupOptions extends JsonOption {
   readonly voidAccess?: boolean;
 }
 
-const STREAM = '-';
-/** Without --pod-keys, `backup` and `restore` only warn. */
 const EXIT_CODES: Readonly<Record<Verdict, number>> = { whole: 0, incomplete: 3, dependent: 4 };
 const SIGNALS = ['SIGINT', 'SIGTERM', 'SIGHUP'] as const;
 
 export function backup(folder: string, file: string, options: BackupOptions): Promise<number> {
   return withSignals(async (abortOnSignals) => {
-    const { podKeys } = options;
     await checkRecords(folder);
     const { id } = readIdentity(folder);
-    await checkTargets(folder, file, options);
+    // A pipe or device leaves nothing to clean up, and may block forever, so signals simply end the process.
+    const isPipe = file === STREAM || (existsSync(file) && !statSync(file).isFile());
+    await checkArchiveTarget(folder, file, options.force === true);
+    const keyFile = chooseKeyFile(options.podKeys, isPipe ? null : file, id);
+    if (locateOutside(folder, keyFile) === (file === STREAM ? null : locateOutside(folder, file)))
+      throw new UsageError('the backup and the key file need different names');
     const passphrase = await readPassphrase(options.passphraseFile, true);
-    const isUpdate = podKeys !== undefined && existsSync(podKeys);
+    const isUpdate = existsSync(keyFile);
     // Fail before the long copy if the key file cannot be updated.
-    if (isUpdate) await checkKeyFile(podKeys, passphrase, id);
+    if (isUpdate) await checkKeyFile(keyFile, passphrase, id);
     const job = new Backup(folder);
     const { progress } = job;
     const bar = new ProgressBar('backing up');
-    // A pipe or device leaves nothing to clean up, and may block forever, so signals simply end the process.
-    const isPipe = file === STREAM || (existsSync(file) && !statSync(file).isFile());
     const signal = isPipe ? undefined : abortOnSignals();
     async function* chunks(): AsyncGenerator<Buffer> {
       for await (const chunk of job.stream(passphrase, signal)) {
@@ -63,8 +58,7 @@ export function backup(folder: string, file: string, options: BackupOptions): Pr
         yield chunk;
       }
     }
-    const saveKeys = async () =>
-      podKeys === undefined ? null : updateKeyFile(podKeys, passphrase, job.podKeys());
+    const saveKeys = () => updateKeyFile(keyFile, passphrase, job.podKeys());
     const writing = signal
       ? writeArchive(file, chunks(), signal, saveKeys)
       : pipeArchive(file, chunks()).then(saveKeys);
@@ -74,33 +68,22 @@ export function backup(folder: string, file: string, options: BackupOptions): Pr
     say(
       `Backed up ${counted(job.written.size, 'file')} (${formatBytes(progress.bytes)}), including the node's key.`,
     );
-    if (saved !== null) {
-      const count = [...saved.keys.values()].filter(({ key }) => key !== null).length;
-      say(
-        `${isUpdate ? 'Updated' : 'Created'} ${podKeys}, with ${counted(count, 'pod key')}. Keep only its newest version, on another machine.`,
-      );
-    }
-    if (job.links.size > 0) printNote(`symbolic links are not backed up: ${[...job.links].join(', ')}`);
-    const assessment = job.assess(saved);
-    const verdict = reportAssessment(assessment, {
-      command: 'backup',
-      hasKeyFile: saved !== null,
-      say,
-    });
-    return saved === null && !assessment.hasLostRecords ? 0 : EXIT_CODES[verdict];
-  });
-}
-
-async function checkKeyFile(path: string, passphrase: string, id: string): Promise<void> {
-  const saved = await readKeyFile(path, passphrase).catch((error: unknown) => {
-    if (!(error instanceof DamageError)) throw error;
-    throw new BackupError(`${error.message}; move it away and repeat the backup, which creates a new one`);
-  });
-  checkKeysOf(id, saved);
-  if (saved.condition === 'repaired')
-    printError(
-      `warning: ${path} is damaged, but nothing was lost, and this backup rewrites it. Check its disk.`,
+    const count = [...saved.keys.values()].filter(({ key }) => key !== null).length;
+    say(`${isUpdate ? 'Updated' : 'Created'} ${keyFile}, with ${counted(count, 'pod key')}.`);
+    say(
+      'A restore needs this key file. Use the same one for every backup, and keep only its newest version, on another machine.',
     );
+    const verdict = reportAssessment(job.assess(saved), { command: 'backup', hasKeyFile: true, say });
+    if (job.linkedCertificates.size > 0)
+      printNote(
+        `after a restore, link the user port's certificate again: ${[...job.linkedCertificates].join(', ')}`,
+      );
+    if (job.linkedFolders.size === 0) return EXIT_CODES[verdict];
+    printError(
+      `warning: links to folders are not backed up: ${[...job.linkedFolders].join(', ')}. Replace each link with its folder, or move it out of the node's folder.`,
+    );
+    return EXIT_CODES.incomplete;
+  });
 }
 
 /** Calls `onComplete` once the archive is written, but before it gets its name, so a named archive always has its keys. */
@@ -180,9 +163,7 @@ export function restoreBackup(file: string, folder: string, options: BackupOptio
     reportAccess(opened, folder, voidAccess || opened.isSalvage);
     printLine('Make sure that the original node no longer runs, and check the address in node.yaml.');
     console.log(`  watershed node start ${quoteForShell(folder)}`);
-    return options.podKeys === undefined && !opened.isSalvage && !opened.hasLostRecords
-      ? 0
-      : EXIT_CODES[verdict];
+    return EXIT_CODES[verdict];
   });
 }
 
@@ -197,8 +178,6 @@ async function openArchive(
     throw new UsageError(`--pod-keys needs the key file, not ${podKeys === STREAM ? 'stdin' : 'a folder'}`);
   const size = file === STREAM ? 0 : statSync(file).size;
   const passphrase = await readPassphrase(passphraseFile, false);
-  const saved = podKeys === undefined ? null : await readKeyFile(podKeys, passphrase, { salvage });
-  if (saved !== null) reportKeyFile(saved.condition);
   const signal = abortOnSignals();
   const input = addAbortSignal(signal, file === STREAM ? process.stdin : streamFile(file));
   const bar = new ProgressBar(label);
@@ -210,7 +189,11 @@ async function openArchive(
       yield chunk;
     }
   }
-  return read({ archive: chunks(), passphrase, saved, salvage, signal }).finally(() => {
+  const readKeys = (id: string | null) => {
+    bar.clear();
+    return findKeyFile({ given: podKeys, archive: file, id }, passphrase, { salvage, signal });
+  };
+  return read({ archive: chunks(), passphrase, readKeys, salvage, signal }).finally(() => {
     bar.clear();
     input.destroy();
   });
@@ -221,18 +204,14 @@ function describe({ summary }: Opened): string {
   return `the node ${summary.id.slice(0, 12)} as it was at ${new Date(summary.createdMs).toISOString()}`;
 }
 
-function report(
-  opened: Opened,
-  command: 'verify-backup' | 'restore',
-  { podKeys, json }: BackupOptions,
-): Verdict {
+function report(opened: Opened, command: 'verify-backup' | 'restore', { json }: BackupOptions): Verdict {
   const { isSalvage, hasNodeKey } = opened;
   reportDamage(opened);
   if (!hasNodeKey)
     printError("warning: the backup lacks the node's key; the node needs its key.pem to start");
   const verdict = reportAssessment(opened, {
     command,
-    hasKeyFile: podKeys !== undefined,
+    hasKeyFile: opened.saved !== null,
     isSalvage,
     say: json ? printError : printLine,
   });
@@ -243,17 +222,7 @@ function isFolder(file: string): boolean {
   return file !== STREAM && statSync(file).isDirectory();
 }
 
-async function checkTargets(folder: string, file: string, { podKeys, force }: BackupOptions): Promise<void> {
-  if (podKeys !== undefined) {
-    if (
-      podKeys === STREAM ||
-      podKeys === '' ||
-      statSync(podKeys, { throwIfNoEntry: false })?.isFile() === false
-    )
-      throw new UsageError('--pod-keys needs a regular file, because each backup reads and replaces it');
-    if (locateOutside(folder, podKeys) === (file === STREAM ? null : locateOutside(folder, file)))
-      throw new UsageError('the backup and the key file need different names');
-  }
+async function checkArchiveTarget(folder: string, file: string, force: boolean): Promise<void> {
   if (file === STREAM) {
     if (process.stdout.isTTY)
       throw new UsageError('a backup is binary; give a file name, or redirect stdout');
@@ -263,7 +232,7 @@ async function checkTargets(folder: string, file: string, { podKeys, force }: Ba
   const isFile = statSync(file, { throwIfNoEntry: false })?.isFile() === true;
   if (isFile && (await readKind(file)) === 'key file')
     throw new UsageError(`${file} is a key file, which a backup must not overwrite; give it with --pod-keys`);
-  checkOutput(file, force === true);
+  checkOutput(file, force);
 }
 
 /** Returns the real path of a file that will be written. Throws UsageError if it is inside the node's folder. */

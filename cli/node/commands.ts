@@ -6,7 +6,7 @@ import type { InitOptions } from './init.ts';
 import type { StartOptions } from './first-start.ts';
 
 const PASSPHRASE_HELP = 'file with the passphrase (default: WATERSHED_PASSPHRASE, or a prompt)';
-const NEWEST_KEYS_HELP = "the node's newest key file, for encrypted pods";
+const NEWEST_KEYS_HELP = "the node's newest key file (default: node-ID.keys beside the backup)";
 
 /** Adds the options that describe a new node. */
 function withSettings(command: CliCommand, areRequired: boolean): CliCommand {
@@ -138,15 +138,18 @@ export function addNodeCommands(program: CliCommand): void {
     .add(
       'backup',
       "Write an encrypted backup of a node's folder",
-      'The node can keep running. Encrypted pods also need their keys, which --pod-keys saves. Give the same key file every time: it opens all earlier backups, except for the pods that were deleted since. With --pod-keys, the exit code is 3 or 4 if some data cannot be restored.',
+      "The node can keep running. The keys of encrypted pods go into the node's key file, beside the backup. Write every backup to the same folder: the key file then opens all of them, except for the pods that were deleted since. The exit code is 3 or 4 if some data cannot be restored.",
     )
     .argument('<dir>', "the node's folder")
     .argument('<file>', 'file to write, or - for stdout')
-    .option('--pod-keys <file>', "the node's key file, to create or update")
+    .option(
+      '--pod-keys <file>',
+      'key file to create or update; required for stdout (default: node-ID.keys beside the backup)',
+    )
     .option('--passphrase-file <file>', PASSPHRASE_HELP)
     .option('--force', FORCE_HELP)
     .examples(
-      'node backup ./paris monday.backup --pod-keys paris.keys',
+      'node backup ./paris backups/monday.backup',
       'node backup ./paris - --pod-keys paris.keys > monday.backup',
     )
     .action(async (folder: string, file: string, options: BackupOptions) => {
@@ -165,7 +168,7 @@ export function addNodeCommands(program: CliCommand): void {
     .option('--passphrase-file <file>', PASSPHRASE_HELP)
     .option('--salvage', 'skip damage that cannot be repaired, and list the losses')
     .jsonOption()
-    .examples('node verify-backup monday.backup --pod-keys paris.keys')
+    .examples('node verify-backup backups/monday.backup')
     .action(async (file: string, options: BackupOptions) => {
       const { verifyBackup } = await import('./backup.ts');
       process.exitCode = await verifyBackup(file, options);
@@ -175,7 +178,7 @@ export function addNodeCommands(program: CliCommand): void {
     .add(
       'restore',
       'Restore a node from a backup',
-      'A pod that was deleted since the backup stays deleted if the key file or another host knows of its deletion. With --pod-keys, the exit code is 3 or 4 if the node was restored without some of its data.',
+      'A pod that was deleted since the backup stays deleted if the key file or another host knows of its deletion. The exit code is 3 or 4 if the node was restored without some of its data.',
     )
     .argument('<file>', 'the backup, or - for stdin')
     .argument('<dir>', 'new or empty folder')
@@ -187,7 +190,7 @@ export function addNodeCommands(program: CliCommand): void {
     )
     .option('--void-access', 'void earlier grants and API keys, which may have been revoked since the backup')
     .examples(
-      'node restore monday.backup ./paris --pod-keys paris.keys',
+      'node restore backups/monday.backup ./paris',
       'node restore damaged.backup ./paris --pod-keys paris.keys --salvage',
     )
     .action(async (file: string, folder: string, options: BackupOptions) => {

@@ -5,6 +5,9 @@
  * Each backup merges the node's keys and tombstones into the file, and only a tombstone removes a key. A node that has lost
  * its keys therefore cannot take them out of the file. The tombstones stay in the file, so that a node that was restored from
  * an old archive cannot put a deleted key back.
+ *
+ * A backup that fails leaves the file unchanged or fully merged, and a file that cannot be read is never replaced. Any version
+ * of the file therefore opens every archive that an earlier version opened, except for deleted pods.
  */
 import { existsSync, readdirSync, realpathSync, rmSync, statSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
@@ -51,6 +54,11 @@ export interface KeyFile extends PodKeys {
   /** Null if a salvage has lost it. */
   readonly summary: BackupSummary | null;
   readonly condition: Condition;
+}
+
+/** Returns the default path of a node's key file: one per node, shared by all its archives in a folder. */
+export function keyFileBeside(archive: string, id: string): string {
+  return join(dirname(archive), `node-${id}.keys`);
 }
 
 /** Throws BackupError unless the key file belongs to the node. */

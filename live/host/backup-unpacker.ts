@@ -43,11 +43,11 @@ export class Unpacker implements Receiver {
   /** The number of bytes recovered from each file that a gap has hit. */
   private readonly recovered = new Map<string, number>();
   private readonly sink: FileSink | null;
-  private readonly onSummary: (summary: BackupSummary) => void;
+  private readonly onSummary: (summary: BackupSummary) => void | Promise<void>;
   private file: OpenFile | null = null;
   private hasGap = false;
 
-  constructor(sink: FileSink | null, onSummary: (summary: BackupSummary) => void) {
+  constructor(sink: FileSink | null, onSummary: (summary: BackupSummary) => void | Promise<void>) {
     this.sink = sink;
     this.onSummary = onSummary;
   }
@@ -57,7 +57,7 @@ export class Unpacker implements Receiver {
     if (message[0] === SUMMARY) {
       await this.endFile();
       this.summary = JSON.parse(body.toString()) as BackupSummary;
-      this.onSummary(this.summary);
+      await this.onSummary(this.summary);
     } else if (message[0] === NAME) await this.beginFile(body.toString());
     else if (message[0] === DATA && this.file !== null) await this.add(this.file, body);
     // Data after a gap is dropped if its name is unknown. Guessing could turn a member's file into the node's records.

@@ -8,7 +8,7 @@
  * blobs, so that they survive truncation, or more damage than parity can repair.
  */
 import { closeSync, existsSync, openSync, readdirSync, readFileSync, readSync, statSync } from 'node:fs';
-import { join } from 'node:path';
+import { join, relative } from 'node:path';
 import { VERSION } from '../../core/node/version.ts';
 import { KEY_FILE, readIdentity } from '../base/identity.ts';
 import { readKeys } from '../devices/key-files.ts';
@@ -17,7 +17,7 @@ import { listDamagedLogs } from '../devices/record-log.ts';
 import { checkStoredFormat, CONTENTS_FOLDER, RECORDS_FILE, USAGE_FILE } from '../devices/stored-format.ts';
 import { withStablePages } from '../devices/usage-database.ts';
 import { AdminError, callAdmin, streamAdmin } from '../folder/admin-socket.ts';
-import { SETTINGS_FILE } from '../folder/settings.ts';
+import { pathIn, readSettings, SETTINGS_FILE, SettingsError } from '../folder/settings.ts';
 import { packReplayTable, REPLAY_FILE } from '../http/access/replay-guard.ts';
 import { BackupError, DATA, encrypt, messageOf, NAME, PIECE_BYTES, SUMMARY } from './backup-format.ts';
 import type { BackupSummary } from './backup-format.ts';
@@ -35,7 +35,7 @@ const OMITTED =
 const TEMPORARY = /\.(new|(mdb-|new-)?lock|erasing)$/;
 /** The file of a pod's chunk; see `chunkPathOf`. */
 const CHUNK = /[0-9a-f]{64}-[0-9a-f]{64}$/;
-/** A restore needs these, so they are copied even if they are symbolic links. */
+/** A restore needs these, so a symbolic link in their place must lead somewhere, and is followed even to a folder. */
 const ESSENTIAL = [KEY_FILE, SETTINGS_FILE, RECORDS_FILE, USAGE_FILE, CONTENTS_FOLDER];
 /** Larger files, such as a model that the operator keeps in the folder, are stored once. */
 const MAX_SMALL_BYTES = 4 << 20;
@@ -62,9 +62,12 @@ export async function checkRecords(folder: string): Promise<void> {
 export class Backup {
   /** The bytes copied so far, and the size of the files when the backup began. */
   readonly progress = { bytes: 0, totalBytes: 0 };
-  /** The names in the archive, and the symbolic links that were left out. */
+  /** The names in the archive. */
   readonly written = new Set<string>();
-  readonly links = new Set<string>();
+  /** The symbolic links to folders that were left out. */
+  readonly linkedFolders = new Set<string>();
+  /** The symbolic links to the user port's certificate that were left out, because a restored copy would not be renewed. */
+  readonly linkedCertificates = new Set<string>();
   private readonly folder: string;
   private readonly summary: BackupSummary;
   private readonly blobs = new IntactBlobs();
@@ -227,10 +230,33 @@ export class Backup {
     return readdirSync(path, { withFileTypes: true }).flatMap((entry) => {
       if (TEMPORARY.test(entry.name) || (under === '' && OMITTED.test(entry.name))) return [];
       const name = under === '' ? entry.name : `${under}/${entry.name}`;
-      const type = ESSENTIAL.includes(name) ? statSync(join(this.folder, name)) : entry;
-      if (type.isSymbolicLink()) this.links.add(name);
-      return type.isDirectory() ? this.list(name) : type.isFile() ? [name] : [];
+      const isLink = entry.isSymbolicLink();
+      if (isLink && leadsToCertificate(this.folder, name)) {
+        this.linkedCertificates.add(name);
+        return [];
+      }
+      const isEssential = ESSENTIAL.includes(name);
+      const type = isLink ? statSync(join(this.folder, name), { throwIfNoEntry: isEssential }) : entry;
+      if (!type?.isDirectory()) return type?.isFile() ? [name] : [];
+      if (!isLink || isEssential) return this.list(name);
+      // The linked folder may contain this one, or the backups.
+      this.linkedFolders.add(name);
+      return [];
     });
+  }
+}
+
+/** Returns true if node.yaml names this file, or one below it, as the user port's certificate or its key. */
+function leadsToCertificate(folder: string, name: string): boolean {
+  try {
+    const { certificateFile, keyFile } = readSettings(folder).users ?? {};
+    return [certificateFile, keyFile].some(
+      (file) => file !== undefined && `${relative(folder, pathIn(folder, file))}/`.startsWith(`${name}/`),
+    );
+  } catch (error) {
+    // Invalid settings must not prevent a backup.
+    if (error instanceof SettingsError) return false;
+    throw error;
   }
 }
 

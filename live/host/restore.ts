@@ -2,6 +2,7 @@
 import { chmodSync, existsSync, readdirSync, readFileSync, renameSync, rmdirSync, rmSync } from 'node:fs';
 import { open, type FileHandle } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
+import { counted } from '../../formats/quantity-text.ts';
 import { makeFolderDurably, syncFolder, writeDurably } from '../base/durable-file.ts';
 import { KEY_FILE } from '../base/identity.ts';
 import { keyFileName, KEYS_FOLDER } from '../devices/key-files.ts';
@@ -27,8 +28,8 @@ const DRAFT = '.draft';
 export interface Source extends ReadOptions {
   readonly archive: AsyncIterable<Buffer>;
   readonly passphrase: string;
-  /** The contents of the node's key file, if there is one. */
-  readonly saved: KeyFile | null;
+  /** Reads the key file of the archive's node, or returns null if there is none. The id is null if a salvage has lost it. */
+  readonly readKeys: (id: string | null) => Promise<KeyFile | null>;
 }
 
 export interface Opened extends Assessment {
@@ -40,6 +41,8 @@ export interface Opened extends Assessment {
   readonly isSalvage: boolean;
   /** False if the backup lacks the node's key. */
   readonly hasNodeKey: boolean;
+  /** The contents of the node's key file, if there is one. */
+  readonly saved: KeyFile | null;
 }
 
 interface RestoreOptions {
@@ -72,13 +75,15 @@ export async function restore(
   const files = new FileWriter(staging);
   try {
     const { opened, snapshot, damagedPaths } = await readArchive(source, files);
-    if (source.saved !== null) await writeKeys(files, opened, source.saved, onKey);
+    const { saved } = opened;
+    if (saved !== null) await writeKeys(files, opened, saved, onKey);
+    else if (source.salvage !== true) checkKeysNeeded(opened);
     files.finish();
     // A starting node notices a missing chunk at once, but a damaged one only when it reads it.
     for (const path of damagedPaths) rmSync(join(staging, path));
     checkStoredFormat(staging);
     const log = snapshot ?? (opened.isSalvage ? createEmptyLog(staging) : null);
-    if (source.saved !== null && log !== null) addTombstones(staging, log, source.saved);
+    if (saved !== null && log !== null) addTombstones(staging, log, saved);
     // A log that is missing or ends early need not look damaged.
     if (opened.isSalvage) {
       noteLoss(staging, LOG_PARTS, 'the backup was damaged');
@@ -109,12 +114,18 @@ async function readArchive(
   source: Source,
   files: FileWriter | null,
 ): Promise<{ opened: Opened; snapshot: LogSnapshot | null; damagedPaths: readonly string[] }> {
-  const { archive, passphrase, saved } = source;
-  const unpacker = new Unpacker(files, ({ id }) => saved && checkKeysOf(id, saved));
+  const { archive, passphrase, readKeys } = source;
+  let reading: Promise<KeyFile | null> | undefined;
+  // The key file is read at the first summary, so that an unusable one fails before the long copy.
+  const unpacker = new Unpacker(files, async ({ id }) => {
+    const found = await (reading ??= readKeys(id));
+    if (found !== null) checkKeysOf(id, found);
+  });
   const condition = await decrypt({ input: archive, passphrase, kind: 'backup' }, unpacker, source);
   await unpacker.endFile();
   const { summary, log, blobs, whole } = unpacker;
   if (summary === null && condition !== 'salvaged') throw new BackupError(INVALID_CONTENTS);
+  const saved = await (reading ?? readKeys(null));
   const snapshot = log && new LogSnapshot(RECORDS_FILE, log);
   const assessment = snapshot?.assess(blobs, saved) ?? NOTHING_STORED;
   const hasLostRecords = assessment.hasLostRecords || whole.has(LOSS_FILE);
@@ -132,8 +143,18 @@ async function readArchive(
     isSalvage:
       source.salvage === true && (hasLostRecords || [condition, saved?.condition].includes('salvaged')),
     hasNodeKey: whole.has(KEY_FILE),
+    saved,
   };
   return { opened, snapshot, damagedPaths: blobs.damagedPaths };
+}
+
+/** Throws BackupError if a restore without a key file would lose pods, because no other host can supply their keys. */
+function checkKeysNeeded({ pods, hosts }: Assessment): void {
+  const count = pods.filter(({ state }) => state === 'no-key').length;
+  if (count > 0 && hosts <= 1)
+    throw new BackupError(
+      `nothing was restored: the key file is needed for ${counted(count, 'encrypted pod')}, and the node knows no other pod host. Give it with --pod-keys FILE, or add --salvage to restore without it`,
+    );
 }
 
 /** Writes only the keys that the archive's replicas need. The key file also has those of pods that have left this host. */

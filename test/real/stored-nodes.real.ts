@@ -198,7 +198,9 @@ for (const commit of COMMITS)
     itSlow('include a backup, from which a lost node is restored', async () => {
       await daemons[1].stop('SIGKILL');
       renameSync(join(cwd, 'lyon'), join(cwd, 'lost'));
-      await must('node restore lyon.backup lyon --passphrase-file passphrase.txt');
+      // The archive has no key file, so the node must get the key of its encrypted pod from the other host.
+      const restored = await run('node restore lyon.backup lyon --passphrase-file passphrase.txt');
+      expect(restored.code, restored.output).to.equal(3);
       daemons[1] = CURRENT.start('node start lyon', { cwd });
       await daemons[1].waitFor(READY);
       const atLyon = '--gateway https://127.0.0.1:27442 --ca lyon/users-cert.pem';

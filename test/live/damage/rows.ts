@@ -133,7 +133,8 @@ class Row {
     else if (fault === 'late mount') {
       mount();
       await restore('newest.backup', ...keys);
-    } else await (existsSync(keys[1]) ? restore('older.backup', ...keys) : restore('newest.backup'));
+    } else if (existsSync(keys[1])) await restore('older.backup', ...keys);
+    else if (!(await restore('newest.backup'))) await restore('newest.backup', '--salvage');
   }
 
   /** Starts the victim. Only a sole host may need its operator. */

@@ -7,7 +7,7 @@ import { EMPTY_CONSENT_LOG } from '../../../core/schema/consent-documents.ts';
 import { recordOf, type DiskRecord } from '../../../core/schema/disk-records.ts';
 import { stagedKey } from '../../../core/schema/pod-chunks.ts';
 import { EMPTY_COPY, KNOWN_HOSTS_KEY, metadataKey, podKey } from '../../../core/schema/pod-records.ts';
-import { hashBytes, LiveIds, openIdentity } from '../../../live/base/identity.ts';
+import { hashBytes, LiveIds, openIdentity, readIdentity } from '../../../live/base/identity.ts';
 import { chunkPathOf } from '../../../live/devices/chunk-files.ts';
 import { createKey } from '../../../live/devices/encryption.ts';
 import { KeyFiles, readKeys } from '../../../live/devices/key-files.ts';
@@ -150,15 +150,75 @@ describe("a node's key file", function () {
     }
   });
 
-  it('is optional, but every command then counts the pods that it cannot restore', async () => {
-    const warning = 'warning: 2 encrypted pods cannot be restored';
-    expect(await must('backup ~/node ~/first'))
-      .to.contain(warning)
-      .and.contain('no other pod host');
-    expect(await must('restore ~/first ~/restored')).to.contain(warning);
-    expect(podsWithKeys('restored')).to.deep.equal([]);
-    expect((await run('verify-backup ~/first')).code).to.equal(3);
-    expect((await run(`backup ~/restored ~/second ${KEYS}`)).code).to.equal(3);
+  describe('without --pod-keys', () => {
+    const nameFor = (node: string) => `node-${readIdentity(at(node)).id}.keys`;
+    beforeEach(() => mkdirSync(at('backups')));
+
+    it('R6.1-10: is one file per node beside the archives, where a restore finds it', async () => {
+      openIdentity(at('other'));
+      await must('backup ~/node ~/backups/monday');
+      await must('backup ~/other ~/backups/other');
+      deletePod(DIARY);
+      await must('backup ~/node ~/backups/tuesday');
+      expect(statSync(at('backups', nameFor('node'))).mode & 0o777).to.equal(0o600);
+      const names = ['monday', 'tuesday', 'other', nameFor('node'), nameFor('other')];
+      expect(readdirSync(at('backups'))).to.have.members(names);
+      symlinkSync(at('backups', 'tuesday'), at('latest'));
+      expect(await must('verify-backup ~/latest')).to.contain('1 of 1 pod can be restored');
+      expect(await must('restore ~/backups/monday ~/restored'))
+        .to.contain(nameFor('node'))
+        .and.contain('deleted them: 1 pod');
+      expect(readKeys(at('restored'))).to.deep.equal(readKeys(at('node')));
+    });
+
+    it('R6.1-10: is needed for exit code 0, and a backup of the node that lacks the keys removes none', async () => {
+      await must('backup ~/node ~/backups/monday');
+      cpSync(at('backups', 'monday'), at('alone'));
+      const refused = await run('restore ~/alone ~/keyless');
+      expect([refused.code, existsSync(at('keyless'))]).to.deep.equal([1, false]);
+      expect(refused.output).to.contain(nameFor('node')).and.contain('needed for 2 encrypted pods');
+      for (const line of [
+        'verify-backup ~/alone',
+        'restore ~/alone ~/keyless --salvage',
+        'backup ~/keyless ~/next',
+      ]) {
+        const { code, output } = await run(line);
+        expect(code, line).to.equal(3);
+        expect(output).to.contain('2 encrypted pods cannot be restored').and.contain(nameFor('node'));
+      }
+      await must('backup ~/keyless ~/backups/tuesday');
+      await must('restore ~/backups/tuesday ~/restored');
+      expect(podsWithKeys('restored')).to.have.members([DIARY, PHOTO]);
+    });
+
+    it('is neither replaced nor ignored if it cannot be read', async () => {
+      const path = at('backups', nameFor('node'));
+      writeFileSync(at('new'), 'the next passphrase');
+      await must('backup ~/node ~/backups/monday');
+      const before = readFileSync(path);
+      const changed = await run('backup ~/node ~/backups/monday --force', 'new');
+      expect([changed.code, readFileSync(path)]).to.deep.equal([1, before]);
+      expect(changed.output).to.contain('passphrase is wrong').and.contain('a new folder');
+
+      writeFileSync(path, before.subarray(0, 300));
+      const cut = await run('restore ~/backups/monday ~/restored');
+      expect([cut.code, existsSync(at('restored'))]).to.deep.equal([1, false]);
+      expect(cut.output).to.contain('the key file is incomplete');
+
+      rmSync(path);
+      symlinkSync(at('unmounted', 'keys'), path);
+      for (const line of ['backup ~/node ~/backups/tuesday', 'restore ~/backups/monday ~/restored'])
+        expect(await run(line), line).to.include({ code: 1 });
+      expect(lstatSync(path).isSymbolicLink()).to.equal(true);
+    });
+
+    it('has no place beside stdout or a device, so the backup is refused', async () => {
+      for (const target of ['-', '/dev/null']) {
+        const { code, output } = await run(`backup ~/node ${target}`);
+        expect(code, target).to.equal(64);
+        expect(output).to.contain('--pod-keys');
+      }
+    });
   });
 
   it('names a pod whose key is newer than the key file, and one whose data is damaged', async () => {
@@ -270,11 +330,29 @@ describe("a node's key file", function () {
     expect(readdirSync(folder)).to.have.members(['node', 'node.keys', 'real.keys', 'secret']);
   });
 
-  it("follows a link to the node's key, and names the links that it skips", async () => {
+  it('follows links to files, and exits with 3 if it skips a linked folder', async () => {
     renameSync(at('node', 'key.pem'), at('key.pem'));
     for (const name of ['key.pem', 'users-key.pem']) symlinkSync(at('key.pem'), at('node', name));
-    expect(await must(`backup ~/node ~/first ${KEYS}`)).to.contain('not backed up: users-key.pem');
+    await must(`backup ~/node ~/first ${KEYS}`);
     await must(`restore ~/first ~/restored ${KEYS}`);
-    expect(readFileSync(at('restored', 'key.pem'))).to.deep.equal(readFileSync(at('key.pem')));
+    for (const name of ['key.pem', 'users-key.pem'])
+      expect(readFileSync(at('restored', name))).to.deep.equal(readFileSync(at('key.pem')));
+    symlinkSync(folder, at('node', 'parent'));
+    const { code, output } = await run(`backup ~/node ~/second ${KEYS}`);
+    expect(code).to.equal(3);
+    expect(output).to.contain('not backed up: parent');
+  });
+
+  it('does not freeze a linked certificate, which another program renews', async () => {
+    mkdirSync(at('certbot'));
+    for (const name of ['chain.pem', 'private.pem']) writeFileSync(at('certbot', name), name);
+    symlinkSync(at('certbot', 'chain.pem'), at('node', 'chain.pem'));
+    symlinkSync(at('certbot'), at('node', 'tls'));
+    const users = '{ host: 127.0.0.1, port: 7443, certificateFile: chain.pem, keyFile: tls/private.pem }';
+    const settings = `name: a\nregion: eu/fr\nroles: [gateway]\naddress: 127.0.0.1:7400\nusers: ${users}\n`;
+    writeFileSync(at('node', 'node.yaml'), settings);
+    expect(await must('backup ~/node ~/first')).to.contain('certificate again: chain.pem, tls');
+    await must('restore ~/first ~/restored');
+    expect(readdirSync(at('restored'))).not.to.include('chain.pem');
   });
 });

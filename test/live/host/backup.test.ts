@@ -73,16 +73,13 @@ describe('node backup and node restore', function () {
   });
 
   for (const commit of ['aedcc328', 'b23ea472'] as const)
-    it(`opens the backup of release ${VERSIONS[commit]}, and warns of its encrypted pod`, async () => {
+    it(`opens the backup of release ${VERSIONS[commit]}, and exits with 3 for its encrypted pod`, async () => {
       const [file, secret] = ['lyon.backup', 'passphrase.txt'].map((name) =>
         samplePath(commit, `kept/${name}`),
       );
-      for (const [line, expected] of [
-        [`verify-backup "${file}"`, 3],
-        [`restore "${file}" ~/restored`, 0],
-      ] as const) {
+      for (const line of [`verify-backup "${file}"`, `restore "${file}" ~/restored`]) {
         const { code, output } = await runCommandLine(`node ${line} --passphrase-file "${secret}"`, folder);
-        expect(code).to.equal(expected);
+        expect(code).to.equal(3);
         expect(output).to.contain('2 of 3 pods').and.contain('warning: 1 encrypted pod cannot be restored');
       }
     });

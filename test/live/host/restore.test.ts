@@ -51,21 +51,24 @@ describeLong('a pod host that is restored from its backup', function () {
     })();
     writeFileSync(join(folder, 'secret'), 'a passphrase for this test');
     const flags = '--passphrase-file ~/secret';
-    const backup = await runCommandLine(`node backup ${paris!.folder} ~/paris.backup ${flags}`, folder);
+    // The key file is not at hand for the restore, so the node must get the keys from the other hosts.
+    const backup = await runCommandLine(
+      `node backup ${paris!.folder} ~/paris.backup --pod-keys ~/lost.keys ${flags}`,
+      folder,
+    );
     isWriting = false;
     await writing;
     expect(backup.code, backup.output).to.equal(0);
-    expect(backup.output.match(/warning: [^.]*/g)).to.deep.equal([
-      'warning: 2 encrypted pods cannot be restored: no pod keys were saved',
-    ]);
-    expect(backup.output).to.contain('only from another host');
+    expect(backup.output).not.to.contain('warning');
 
     for (const number of [1, 2]) await ann.remove(number, 20_000);
     await federation.kill(paris!.name);
     removeFolder(paris!.folder);
-    expect(
-      (await runCommandLine(`node restore ~/paris.backup ${paris!.folder} ${flags}`, folder)).code,
-    ).to.equal(0);
+    const restore = await runCommandLine(`node restore ~/paris.backup ${paris!.folder} ${flags}`, folder);
+    expect(restore.code, restore.output).to.equal(3);
+    expect(restore.output).to.match(
+      /2 encrypted pods cannot be restored: no key file.*only from another host/,
+    );
     const { records } = new RecordLog(join(paris!.folder, 'records.log'), new LiveIds([]));
     const named = [...records.values()].flatMap(({ record }) => refsOf(record)).map(({ hash }) => hash);
     const listHashes = () => list('contents').map((name) => name.split('-')[1]);
