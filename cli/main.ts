@@ -16,6 +16,7 @@ import { addSimulationCommands } from './simulation/commands.ts';
 import { CliCommand } from './terminal/command.ts';
 import { addOutsideDataOption } from './terminal/outside-data.ts';
 import { acceptScenarioNames } from './terminal/scenario-names.ts';
+import { runFollowUps } from './terminal/follow-ups.ts';
 import { wrapLongLines } from './terminal/lines.ts';
 import { addTestingCommands } from './testing/commands.ts';
 import { addTrustCommands } from './trust/commands.ts';
@@ -45,6 +46,7 @@ export function createProgram(): CliCommand {
   addBillingCommands(root.commandsGroup('Billing:'));
   acceptScenarioNames(root);
   useSavedGateways(root);
+  runFollowUps(root);
   addExtensionOption(root);
   addOutsideDataOption(root);
   return root.commandsGroup('Help:').helpCommand('help [command]', "Show a command's options and examples");

@@ -25,6 +25,7 @@ import { Operator } from '../../live/client/operator.ts';
 import { currencyOf, namesOf, readLedger, type LedgerReport } from '../../live/client/ledger-client.ts';
 import { Treasurer } from '../../live/client/treasurer.ts';
 import { ClusterClient, keyFolder, type ClusterOptions } from '../connection/cluster-client.ts';
+import { entryKeeperOf } from '../connection/key-folder.ts';
 import type { NamedAccounts } from './account-names.ts';
 import { warnIfIncomplete } from './incomplete.ts';
 import { describeDocument, entryId } from './ledger-format.ts';
@@ -67,12 +68,13 @@ export async function withLedger(
   const at = new ClusterClient(where);
   const ids = new LiveIds([]);
   const { url, log, json } = await at.read(ids);
-  const identity = readIdentity(keyFolder(where, log.genesis.cluster));
+  const folder = keyFolder(where, log.genesis.cluster);
+  const identity = readIdentity(folder);
   const gatewayUrls = at.nodesOf('gateway');
   const ledger = await readLedger(gatewayUrls, identity, ids, asOfUs);
   warnIfIncomplete(ledger, 'The ledger', CHECK_GATEWAY);
   const caller = await Caller.open(url, identity, ids);
-  const treasurer = new Treasurer(caller, log, ledger.genesis);
+  const treasurer = new Treasurer(caller, log, ledger.genesis, entryKeeperOf(folder, ledger.genesis, ids));
   try {
     // Read the getter first, so that "not an operator's key" is reported before any other error.
     void treasurer.operator;

@@ -27,6 +27,7 @@ import { readState, writeState } from '../../live/cluster/state-file.ts';
 import { callAdmin, NodeNotRunning } from '../../live/folder/admin-socket.ts';
 import { readDocuments } from '../../live/folder/documents.ts';
 import { findAnsweringGateway } from '../connection/answering-gateway.ts';
+import { fillKeyFolder, syncKeyFolder } from '../connection/key-folder.ts';
 import { UsageError } from '../terminal/usage.ts';
 import { readKey } from './operator-keys.ts';
 import { type LiveBoard, liveBoard } from '../../live/cluster/live-board.ts';
@@ -49,7 +50,12 @@ export type Call = (route: '' | '/invitations' | '/partners', body?: object) => 
 
 /** --folder wins, because --gateway may come from the environment. */
 export function boardAccessOf({ gateway, folder, key }: AccessOptions): Call {
-  if (folder !== undefined) return (route, body) => callFolder(folder, route, body);
+  if (folder !== undefined)
+    return async (route, body) => {
+      const answer = await callFolder(folder, route, body);
+      await fillKeyFolder(key ?? null, folder);
+      return answer;
+    };
   if (gateway === undefined) {
     // A missing key folder is the likelier cause, because it may hold a saved gateway.
     if (key !== undefined) readKey(key);
@@ -57,8 +63,10 @@ export function boardAccessOf({ gateway, folder, key }: AccessOptions): Call {
   }
   const identity = readKey(key);
   let chosen: string | undefined;
+  let synced: Promise<unknown> | undefined;
   return async (route, body) => {
     chosen ??= await findAnsweringGateway(gateway);
+    await (synced ??= syncKeyFolder(key!, chosen));
     return callGateway(chosen, identity, `/v1/cluster${route}`, body);
   };
 }

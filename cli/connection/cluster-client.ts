@@ -16,6 +16,7 @@ import {
   readNodes,
   type ListedNode,
 } from '../../live/pilot/federation-file.ts';
+import { syncKeyFolder } from './key-folder.ts';
 import { gatewaysIn, matchesNodeName } from './targets.ts';
 import { UsageError } from '../terminal/usage.ts';
 import { fieldsOf } from '../../live/base/json-shape.ts';
@@ -25,6 +26,12 @@ export interface ClusterOptions {
   readonly node?: string;
   readonly key?: string;
   readonly scope?: 'cluster' | 'council';
+}
+
+interface ReadLog {
+  readonly url: string;
+  readonly log: DecisionLog;
+  readonly json: Record<string, unknown>;
 }
 
 const RUNS = 'runs';
@@ -37,14 +44,17 @@ export class ClusterClient {
   private readonly gateways: readonly string[] | null;
   private readonly node: string | undefined;
   private readonly isCouncil: boolean;
+  private readonly where: ClusterOptions;
   private nodes: readonly ListedNode[];
   /** The nodes to try, in order, until one answers. */
   private asked: readonly ListedNode[];
 
   /** Throws UsageError if the node or the federation does not exist. */
-  constructor({ federation, node, key = '1', scope }: ClusterOptions) {
+  constructor(where: ClusterOptions) {
+    const { federation, node, key = '1', scope } = where;
     this.isCouncil = scope === 'council';
     this.node = node;
+    this.where = where;
     this.reader = !/^\d+$/.test(key) && hasIdentity(key) ? readIdentity(key) : null;
     this.gateways = node !== undefined && AN_ADDRESS.test(node) ? null : gatewaysIn(federation);
     const requireKey = (): void => {
@@ -88,8 +98,25 @@ export class ClusterClient {
     return this.gateways === null ? [...new Set(this.nodes.map(clusterOf))] : [];
   }
 
-  /** Reads the decision log from the first node that answers. */
-  async read(ids: LiveIds): Promise<{ url: string; log: DecisionLog; json: Record<string, unknown> }> {
+  /** Reads the decision log from the first node that answers, once that node has what the key folder keeps. */
+  async read(ids: LiveIds): Promise<ReadLog> {
+    const read = await this.readLog(ids).catch(async (error: unknown) => {
+      if (!(await this.introduceKey(error))) throw error;
+      return this.readLog(ids);
+    });
+    const folder = findKeyFolder(this.where, read.log.genesis.cluster);
+    return (await syncKeyFolder(folder, read.url)) ? this.readLog(ids) : read;
+  }
+
+  /** A restored cluster may have lost the decision that admitted this operator. Returns true if it got any decision. */
+  private async introduceKey(error: unknown): Promise<boolean> {
+    if (!(error instanceof CallFailed) || error.code !== 'NOT_ADMITTED' || this.reader === null) return false;
+    for (const url of this.gateways ?? this.asked.map((one) => one.url))
+      if (await syncKeyFolder(this.where.key!, url)) return true;
+    return false;
+  }
+
+  private async readLog(ids: LiveIds): Promise<ReadLog> {
     if (this.gateways !== null) await this.findMembers(this.gateways);
     let last: unknown;
     for (const { name, url } of this.asked) {

@@ -15,16 +15,21 @@ import { CallFailed, rejection, type Caller } from './caller.ts';
 import type { DecisionLog } from './decision-log.ts';
 import { nameOfDocument } from '../../core/economy/ledger/names.ts';
 
+/** Receives the documents that a node has stored, before the caller learns of it. */
+type OnEntered = (documents: readonly LedgerDocument[]) => void;
+
 export class Treasurer {
   private readonly caller: Caller;
   private readonly log: DecisionLog;
   private readonly genesis: string;
+  private readonly onEntered: OnEntered | undefined;
 
   /** @param log must have been parsed with the id table of `caller` */
-  constructor(caller: Caller, log: DecisionLog, genesis: string) {
+  constructor(caller: Caller, log: DecisionLog, genesis: string, onEntered?: OnEntered) {
     this.caller = caller;
     this.log = log;
     this.genesis = genesis;
+    this.onEntered = onEntered;
   }
 
   draft<Kind extends EntryKind>(terms: EntryTerms<Kind> & { readonly kind: Kind }): LedgerEntry<Kind> {
@@ -66,6 +71,7 @@ export class Treasurer {
   /** Submits documents. Rejects with the node's reason if one is invalid. A duplicate is not an error. */
   async bring(...documents: LedgerDocument[]): Promise<void> {
     const { faults: errors } = await this.caller.ask(LEDGER_SUBMIT, { documents }, LEDGER_SUBMITTED);
+    this.onEntered?.(documents.filter((_, i) => errors[i] === ''));
     const error = errors.find((one) => one !== '');
     if (error !== undefined) throw rejection(`${this.caller.card.name} rejected the document`, error);
   }

@@ -7,6 +7,7 @@ import { runtimeOf, type AdminHost } from './admin-host.ts';
 import { AdminError } from '../folder/admin-socket.ts';
 import { ClusterError } from '../../core/board/shapes.ts';
 import { explain } from '../../core/wording/reason.ts';
+import { routeKeptEntries } from '../http/economy/kept-entries-http.ts';
 import * as operations from '../cluster/operations.ts';
 import { type Operation, replicaOf, bodyOf } from '../cluster/routes.ts';
 
@@ -22,6 +23,7 @@ export function routeClusterAdmin(app: Express, host: AdminHost): void {
       }
     };
   app.get('/v1/cluster', handle(operations.view));
+  routeKeptEntries(app, () => runtimeOf(host).live);
   app.post('/v1/cluster', handle(operations.submit));
   app.post('/v1/cluster/invitations', handle(operations.invite));
   app.post('/v1/cluster/partners', handle(operations.introduce));

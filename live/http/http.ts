@@ -44,6 +44,8 @@ import { routeSettlements } from './economy/settlements-http.ts';
 import { routeTrust } from './cluster/trust-http.ts';
 import { routeVouchers } from './economy/vouchers-http.ts';
 import { checkProtocol } from './access/protocol-check.ts';
+import { routeKeptEntries } from './economy/kept-entries-http.ts';
+import { genesisHash } from '../../core/trust/genesis.ts';
 import { PROTOCOL } from '../../core/node/version.ts';
 
 const BODY_LIMIT = '512kb';
@@ -92,7 +94,8 @@ export function createHttp(
   app.get('/v1/node', (request, response) => {
     const isStranger = isGuarded(request) && callerOf(request) === undefined;
     const known = (isStranger ? describeIdentity(live) : describeNode(live)) as object;
-    const description = { ...known, protocol: PROTOCOL, hasPodChunks: true, wallMs: Date.now() };
+    const genesis = genesisHash(live.ids, live.driver.node.config.genesis);
+    const description = { ...known, genesis, protocol: PROTOCOL, hasPodChunks: true, wallMs: Date.now() };
     response.json(isGuarded(request) ? { ...description, isGuarded: true } : description);
   });
   app.get('/metrics', async (_request, response) => {
@@ -104,6 +107,7 @@ export function createHttp(
   routeContents(app, live);
   routeModels(app, live);
   routeDecisions(app, live);
+  routeKeptEntries(app, () => live);
   routeSettlements(app, live, authenticator);
   routeTrust(app, live, authenticator);
   if (user !== null && keys !== null) {

@@ -88,6 +88,8 @@ export const POLICY_ROUTES: Groups = {
       "At a gateway, sends a [feature's message](../internals/extending.md#adding-a-message), given as JSON, under the gateway's own user identity.",
     'GET /v1/cluster':
       'Returns the [board](../internals/cluster-board.md), with the decision log that verifies it.',
+    'GET /v1/cluster/kept':
+      "Compares checksums of an operator's key folder with the node, and returns the ledger entries that the folder should keep.",
     'POST /v1/cluster': 'Adds signed admissions, renewals, peerings and drafts to the board.',
     'POST /v1/cluster/invitations': 'Issues an invitation for a node to join, or for a cluster to peer.',
     'POST /v1/cluster/partners': 'Makes this bridge contact the cluster that issued a peering invitation.',
@@ -163,6 +165,7 @@ export const OTHER_ROUTES: Groups = {
     'POST /orders':
       'Orders the node to pull, update, check or remove a model, end a quarantine, confirm its clock or reset a majority.',
     'GET /v1/cluster': 'Returns the board, as on the user port.',
+    'GET /v1/cluster/kept': 'Compares a key folder with the node, as on the user port.',
     'POST /v1/cluster': 'Adds signed documents to the board, as on the user port.',
     'POST /v1/cluster/invitations': 'Issues an invitation, as on the user port.',
     'POST /v1/cluster/partners': 'Contacts another cluster, as on the user port.',

@@ -1,0 +1,66 @@
+/** `GET /v1/cluster/kept`: tells an operator's key folder how it differs from this node (R6.1-14). */
+import type { Express, Request } from 'express';
+import { ledgerDocumentShape, type LedgerDocument } from '../../../core/economy/ledger/documents.ts';
+import { isKeptBy, personalNameIn } from '../../../core/economy/ledger/kept-entries.ts';
+import { CLUSTER } from '../../../core/governance/documents/documents.ts';
+import { sortedOpenDocuments } from '../../../core/governance/log/archive.ts';
+import { JsonError, toJson } from '../../base/json-shape.ts';
+import {
+  GROUP_COUNT,
+  groupOf,
+  groupSumsOf,
+  SUM_DIGITS,
+  sumOf,
+  type KeptDifference,
+} from '../../base/name-sums.ts';
+import type { LiveNode } from '../../node/live-node.ts';
+import { sendError } from '../base/http-replies.ts';
+import { shownDocumentsOf } from './cleared-names.ts';
+
+export function routeKeptEntries(app: Express, getLive: () => LiveNode): void {
+  app.get('/v1/cluster/kept', (request, response) => {
+    try {
+      response.json(describeDifference(getLive(), request.query));
+    } catch (error) {
+      if (!(error instanceof JsonError)) throw error;
+      sendError(response, 400, 'BAD_REQUEST', error.message);
+    }
+  });
+}
+
+function describeDifference(live: LiveNode, query: Request['query']): KeptDifference {
+  const { ids, driver } = live;
+  const theirs = readSums(query['sums']);
+  const operator = ids.find(String(query['operator']));
+  if (operator === null) throw new JsonError('operator: the id of an operator is expected');
+  const stored = driver.node.features.ledger?.documents;
+  const kept = new Map<string, LedgerDocument>();
+  const cleared: string[] = [];
+  for (const [name, shown] of shownDocumentsOf(driver.node)) {
+    if (personalNameIn(shown) !== personalNameIn(stored!.get(name)!)) cleared.push(name);
+    else if (isKeptBy(operator, shown)) kept.set(name, shown);
+  }
+  const groups = groupSumsOf(kept.keys()).flatMap((sum, group) => (sum === theirs[group] ? [] : [group]));
+  const differing = new Set(groups);
+  const differs = (name: string): boolean => differing.has(groupOf(name));
+  const entries = [...kept]
+    .filter(([name]) => differs(name))
+    .map(([name, document]) => ({
+      name,
+      entry: toJson(ledgerDocumentShape, document, (peer) => ids.idOf(peer)),
+    }));
+  return { logSum: sumOf(listLog(live)), groups, entries, cleared: cleared.filter(differs) };
+}
+
+function readSums(text: unknown): string[] {
+  if (typeof text !== 'string' || text.length !== GROUP_COUNT * SUM_DIGITS)
+    throw new JsonError(`sums: ${GROUP_COUNT} checksums of ${SUM_DIGITS} digits are expected`);
+  return Array.from({ length: GROUP_COUNT }, (_, i) => text.slice(i * SUM_DIGITS, (i + 1) * SUM_DIGITS));
+}
+
+/** Returns the hashes of the charter, the chosen decisions and the settlements. */
+function listLog({ driver }: LiveNode): string[] {
+  const archive = driver.node.features.governance?.scopes.get(CLUSTER)?.archive;
+  if (archive === undefined) return [];
+  return [...archive.chain.names, ...sortedOpenDocuments(archive, 'resolution').map(([name]) => name)];
+}
