@@ -111,6 +111,7 @@ const LAYERS = {
     'governance',
     'documents',
     '*',
+    'rollback',
     'board',
     'node',
   ],

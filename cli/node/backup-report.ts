@@ -3,8 +3,8 @@ import { RECORDS_FILE, USAGE_FILE } from '../../live/devices/stored-format.ts';
 import type { Condition } from '../../live/host/backup-format.ts';
 import type { ArchivedPod, Assessment, PodState } from '../../live/host/backup-inventory.ts';
 import type { Opened } from '../../live/host/restore.ts';
-import { describeArchiveDate, UNDONE_ENTRIES } from '../../live/host/restore-note.ts';
-import { printError, printLine, printNote, quoteForShell } from '../terminal/lines.ts';
+import { describeArchiveDate } from '../../live/host/restore-note.ts';
+import { printError, printLine } from '../terminal/lines.ts';
 import { counted, formatNumber } from '../../formats/quantity-text.ts';
 
 /** `backup` and `restore` name at most this many pods for each cause, except in a salvage. */
@@ -119,27 +119,19 @@ export function reportDamage({ condition, lostFiles, summary, hasLostRecords, is
     printError('  This backup has no list of its files, so others may be lost too.');
 }
 
-/** Explains what a restore does to later revocations and ledger entries, and offers to void the access that it may bring back. */
-export function reportAccess({ hosts, summary }: Opened, folder: string, isVoided: boolean): void {
+/** Explains what happens when the restored node starts. */
+export function reportAccess({ hosts, summary }: Opened, isVoided: boolean): void {
   if (hosts > 1) printLine('The node asks the other pod hosts for later deletions before it serves any pod.');
   const cause = hosts === 1 ? 'this is the only pod host, so' : 'unless another node still has them,';
   printError(
-    `warning: ${cause} ${isVoided ? '' : 'revocations, '}policies and files from after the backup are undone. So are deletions, except for those in a newer key file. Tell the members.`,
-  );
-  printError(
-    `warning: the backup is from ${describeArchiveDate(summary?.createdMs)}. Unless another node kept them, all later ledger entries are undone, ${UNDONE_ENTRIES} Enter them again, locks first. The node's status repeats this until you acknowledge it.`,
+    `warning: the backup is from ${describeArchiveDate(summary?.createdMs)}, and ${cause} later files are lost. Tell the members.`,
   );
   if (isVoided)
-    return printLine(
-      'Earlier grants and API keys are void. Owners can read their pods, and must share them again.',
-    );
-  printNote(
-    'API keys from before the restore work only if other gateways confirm them. Otherwise their owners must create new ones.',
-  );
+    printLine('Earlier grants and API keys are void. Owners can read their pods, and must share them again.');
+  const voiding = isVoided ? '' : 'voids earlier grants and API keys, and ';
   printLine(
-    `${hosts === 1 ? 'A' : 'If the other nodes were lost too, a'} revoked reader may have access again. To void all earlier grants and API keys, run this before you start the node:`,
+    `${hosts === 1 ? 'The' : 'If no other node can complete its records, the'} node ${voiding}serves no members until every operator has run a command, such as \`watershed ledger accounts\`. That resubmits the decisions and ledger entries in their key folders.`,
   );
-  console.log(`  watershed node salvage ${quoteForShell(folder)} --yes`);
 }
 
 function explainMissingKeys({ command, hasKeyFile, isSalvage }: Occasion): [cause: string, remedy: string] {

@@ -160,7 +160,7 @@ export function restoreBackup(file: string, folder: string, options: BackupOptio
     ).finally(() => bar.clear());
     printLine(`${opened.isSalvage ? 'Salvaged parts of' : 'Restored'} ${describe(opened)}.`);
     const verdict = report(opened, 'restore', options);
-    reportAccess(opened, folder, voidAccess || opened.isSalvage);
+    reportAccess(opened, voidAccess || opened.isSalvage);
     printLine('Make sure that the original node no longer runs, and check the address in node.yaml.');
     console.log(`  watershed node start ${quoteForShell(folder)}`);
     return EXIT_CODES[verdict];

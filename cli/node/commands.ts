@@ -108,7 +108,7 @@ export function addNodeCommands(program: CliCommand): void {
     .add(
       'reset-majority',
       'Continue without hosts that are permanently lost',
-      'Use it when `node status` says that the pod hosts or key hosts have no majority, and the missing hosts cannot return. Run it on one running node, a pod host if there is one. Revocations, policies and deletions that only the missing hosts stored are undone. Without --yes, it only shows this warning and exits with 1.',
+      'Use it when `node status` says that the pod hosts or key hosts have no majority, and the missing hosts cannot return. Run it on one running node, a pod host if there is one. It voids earlier grants or API keys, and closes the cluster until every operator has resubmitted. Without --yes, it only shows this warning and exits with 1.',
     )
     .argument('<dir>', "the node's folder")
     .option('--yes', 'accept the warning and reset the majority')
@@ -201,14 +201,30 @@ export function addNodeCommands(program: CliCommand): void {
   node
     .add(
       'acknowledge-restore',
-      "Remove the status's note on a restore or reset",
-      'Run it once you have entered the locks, blocks, closures, refunds and payments that were lost before a restore or `node reset-majority`.',
+      'Open a closed cluster, or remove the note on a restore',
+      'After a restore, salvage or reset, a cluster is closed until every operator has resubmitted what their key folder keeps. With --yes, this opens it without the missing operators. Without --yes, a closed cluster stays closed, and the command exits with 1.',
     )
     .argument('<dir>', "the node's folder")
-    .examples('node acknowledge-restore ./paris')
-    .action(async (folder: string) => {
+    .option('--yes', 'open the cluster without the missing operators')
+    .examples('node acknowledge-restore ./paris', 'node acknowledge-restore ./paris --yes')
+    .action(async (folder: string, { yes }: { yes?: boolean }) => {
       const { acknowledgeRestore } = await import('./acknowledge-restore.ts');
-      acknowledgeRestore(folder);
+      process.exitCode = await acknowledgeRestore(folder, yes === true);
+    });
+
+  node
+    .add(
+      'confirm-move',
+      'Accept a folder that was moved to another disk',
+      'Stop the node, copy its whole folder, and run this command on the copy before you start it. The node then continues as after a restart. Otherwise it treats the copy as a restored backup. Without --yes, it changes nothing and exits with 1.',
+    )
+    .argument('<dir>', "the node's new folder")
+    .option('--yes', 'confirm that the node has not run since its folder was copied')
+    .idempotent()
+    .examples('node confirm-move ./paris --yes')
+    .action(async (folder: string, { yes }: { yes?: boolean }) => {
+      const { confirmMove } = await import('./confirm-move.ts');
+      process.exitCode = await confirmMove(folder, yes === true);
     });
 
   node

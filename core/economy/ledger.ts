@@ -84,7 +84,7 @@ const MAX_PAGE = 8;
 /** Maximum number of ledger documents, visible or not, between a page's cursor and the next. */
 const MAX_SPAN = 1_024;
 
-const submitShape = record({ documents: list(ledgerDocumentShape, MAX_PER_MESSAGE) });
+export const submitShape = record({ documents: list(ledgerDocumentShape, MAX_PER_MESSAGE) });
 export type LedgerSubmit = Readonly<Of<typeof submitShape>>;
 const submittedShape = record({ faults: list(reasonShape(256), MAX_PER_MESSAGE) });
 export type LedgerSubmitted = Readonly<Of<typeof submittedShape>>;
@@ -230,11 +230,15 @@ function onSubmit(step: LedgerStep, documents: readonly LedgerDocument[], envelo
 }
 
 /** Validates and stores a submitted document. Returns the error, or null. */
-function acceptDocument(step: LedgerStep, document: LedgerDocument): Reason | null {
+export function acceptDocument(
+  step: LedgerStep,
+  document: LedgerDocument,
+  findError = findEntryError,
+): Reason | null {
   const { node, now, state } = step;
   const { pure } = node;
   if (state?.documents.has(nameOfDocument(pure, document))) return null;
-  const error = findEntryError(node, now.wallUs, document);
+  const error = findError(node, now.wallUs, document);
   if (error !== null) return error;
   if (reusesVoucher(node, document)) return because('voucher-used');
   if (isFull(step)) return because('ledger-full');

@@ -42,10 +42,14 @@ export function awaitedMembersOf(node: Node, state: Governance, wallUs: number):
   );
 }
 
-/** Returns true if a node that has ever voided grants is recovering, and no other node has said how long the log was. */
+/** Returns true if a node that has ever voided grants is recovering, and neither a node nor all operators have shown the log. */
 export function lacksWitness(node: Node, state: Governance): boolean {
+  const { voidedWallUs, isResubmitted = false } = node.config;
   return (
-    isRecoveringAlone(node, state) && node.config.voidedWallUs !== undefined && state.logLengths.size === 0
+    isRecoveringAlone(node, state) &&
+    voidedWallUs !== undefined &&
+    !isResubmitted &&
+    state.logLengths.size === 0
   );
 }
 

@@ -61,6 +61,8 @@ export function runValidator(step: GovernanceStep, state: Governance): number {
   if (seat === undefined || rivalsOf(state.archive).length > 0) return NEVER_US;
   // Members refuse a removed node. A sole validator is a quorum by itself, so it would make decisions that only it applies.
   if (isSelfRemoved(step)) return step.now.monoUs + RETRY_US;
+  // Operators may still resubmit decisions, with which a new entry would conflict (R6.1-14).
+  if (step.node.config.isClosed === true) return step.now.monoUs + RETRY_US;
   if (state.consensus === null)
     storeConsensus(step, state, beginHeight(chain.height + 1, hasNeverVoted(step, state, seat) ? 0 : null));
   if (state.consensus!.wholeFrom !== 0 && isContinuedBy(state.archive, step.node.self, step.node.bootCount))

@@ -160,11 +160,11 @@ function bitsOfAdded({ names, added }: RecordShape, fields: Record<string, unkno
 }
 
 /** One encoder per id mapping. An encoder keeps no state between documents. */
-const encoders = new WeakMap<Pure, DocumentEncoder>();
+const encoders = new WeakMap<Ids, DocumentEncoder>();
 
-function encoderOf(pure: Pure): DocumentEncoder {
-  let encoder = encoders.get(pure);
-  if (encoder === undefined) encoders.set(pure, (encoder = new DocumentEncoder(pure)));
+function encoderOf(ids: Ids): DocumentEncoder {
+  let encoder = encoders.get(ids);
+  if (encoder === undefined) encoders.set(ids, (encoder = new DocumentEncoder(ids)));
   return encoder;
 }
 
@@ -174,8 +174,8 @@ export function hashDocument<T>(pure: Pure, shape: Shape<T>, value: T): string {
 }
 
 /** Encodes a document as a string with one character per byte, for embedding in another document. */
-export function writeDocument<T>(pure: Pure, shape: Shape<T>, value: T): string {
-  const bytes = encoderOf(pure).view(shape, value);
+export function writeDocument<T>(ids: Ids, shape: Shape<T>, value: T): string {
+  const bytes = encoderOf(ids).view(shape, value);
   let text = '';
   for (let from = 0; from < bytes.length; from += MAX_CHAR_CODES)
     text += Reflect.apply(String.fromCharCode, null, bytes.subarray(from, from + MAX_CHAR_CODES));

@@ -6,6 +6,7 @@ import { settlement } from '../economy/settlement/settlement.ts';
 import { usage } from '../economy/usage/metering.ts';
 import { storage } from '../economy/usage/storage-metering.ts';
 import { governance } from '../governance/governance.ts';
+import { rollback } from '../rollback/rollback.ts';
 import { rulings } from '../rulings/rulings.ts';
 import { settings } from '../settings/settings.ts';
 import type { RegisteredFeature } from './feature.ts';
@@ -26,4 +27,5 @@ export const FEATURES: readonly RegisteredFeature[] = [
   apiKeys,
   voiding,
   erasure,
+  rollback,
 ];

@@ -14,6 +14,9 @@ import { resetSet } from '../majority/reconfiguration.ts';
 import type { Majority } from '../majority/state.ts';
 import { isStarted } from '../membership/members.ts';
 import { viewPodHosts } from '../pods/metadata/majority.ts';
+import { rollback } from '../rollback/rollback.ts';
+import { rollbackStatusOf } from '../rollback/state.ts';
+import { declareRollback, nextDate } from '../rollback/transitions.ts';
 import {
   majorityResetBody,
   resetMajorityBody,
@@ -97,7 +100,17 @@ function onResetOrder(step: Step, { isPreview }: ResetMajority, envelope: Envelo
   const result: MajorityReset = {
     podHosts: missingOf(podHosts?.shortfall ?? null),
     keyHosts: missingOf(keyShortfall),
+    isWaiting: isKeyHost(node) && rollbackStatusOf(node)?.state === 'waiting',
   };
+  const losses = {
+    grants: result.podHosts !== null || result.isWaiting,
+    keys: result.keyHosts !== null || result.isWaiting,
+  };
+  // This comes first, so that the new set is never stored or sent without the voiding.
+  if (!isPreview && (losses.grants || losses.keys)) {
+    const own = new FeatureStep(rollback, step);
+    declareRollback(own, nextDate(own), losses);
+  }
   if (!isPreview && podHosts?.shortfall) {
     resetSet(step, podHosts.majority, podHosts.view.reached);
     node.pods!.nextRenewUs = now.monoUs;

@@ -35,6 +35,7 @@ import {
   REFUSAL_MISPLACED,
   REFUSAL_UNKNOWN,
 } from '../base/refusals.ts';
+import { rejectsAfterRollback } from '../rollback/gate.ts';
 import { KINDS } from './protocol.ts';
 import { retryDiskOperation, load, receiveWhileStarting } from './startup.ts';
 import { check } from '../kernel/check.ts';
@@ -115,6 +116,7 @@ function dispatch(step: Step, envelope: Envelope): void {
   const message = KINDS[envelope.kind];
   if (message === undefined) countRefusal(node, REFUSAL_UNKNOWN);
   else if (rejectsRole(step, message, envelope) || rejectsAccount(step, message, envelope)) return;
+  else if (rejectsAfterRollback(step, envelope, message.isOfUsers)) return;
   else if (message.on === undefined || message.on(step, envelope.body, envelope) === false)
     countRefusal(node, REFUSAL_MISPLACED);
 }

@@ -33,5 +33,5 @@ export interface PodHooks extends MembershipHooks {
   /** Returns true if a tombstone carries the operators' order to erase its pod (R6.2-5). */
   isErasureOrdered(node: Node, tombstone: PodDeletion): boolean;
   /** Merges the `voidedWallUs` in another host's reply. Returns false if the reply must be ignored. */
-  learnVoiding(step: Step, wallUs: number | null): boolean;
+  learnVoiding(step: Step, grantsWallUs: number | null, keysWallUs?: number | null): boolean;
 }

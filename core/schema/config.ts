@@ -136,8 +136,14 @@ export interface NodeConfig {
   readonly admitted?: readonly { readonly subject: Peer; readonly untilWallUs: number }[];
   /** The admitted gateways on the cluster's board, whether or not they run. */
   readonly gateways?: readonly Peer[];
-  /** Consents and API keys that are dated up to this time are void. Absent until a node of the cluster is salvaged. */
+  /** Consents that are dated up to this time are void. Absent until the cluster has had a salvage or a rollback. */
   readonly voidedWallUs?: number | undefined;
+  /** The same for API keys. */
+  readonly voidedKeysWallUs?: number | undefined;
+  /** True while this node's records may be outdated, or its cluster awaits the operators' resubmissions (R6.1-14). */
+  readonly isClosed?: boolean | undefined;
+  /** True if every operator has resubmitted since the cluster's latest rollback. */
+  readonly isResubmitted?: boolean | undefined;
   /** Set by governance, never by the operator. Absent until the first decision. */
   readonly decided?: Decided;
   /** The effect of trust rulings on each node. Absent until the first ruling. */
@@ -186,4 +192,8 @@ export function plainConfig(config: NodeConfig): NodeConfig {
 /** Returns true if a salvage has voided the consents and API keys with this date (R6.1-12). */
 export function isVoid({ voidedWallUs }: Pick<NodeConfig, 'voidedWallUs'>, signedWallUs: number): boolean {
   return voidedWallUs !== undefined && signedWallUs <= voidedWallUs;
+}
+
+export function isKeyVoid({ voidedKeysWallUs = 0 }: NodeConfig, issuedWallUs: number): boolean {
+  return voidedKeysWallUs > 0 && issuedWallUs <= voidedKeysWallUs;
 }

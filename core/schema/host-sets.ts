@@ -51,5 +51,7 @@ export type ResetMajority = Readonly<Of<typeof resetMajorityBody>>;
 export const majorityResetBody = record({
   podHosts: optional(integer),
   keyHosts: optional(integer),
+  /** True if the order ends the wait of a restored node for its peers. */
+  isWaiting: flag,
 });
 export type MajorityReset = Readonly<Of<typeof majorityResetBody>>;

@@ -34,8 +34,8 @@ function voidingWriteOf(pure: Pure, records: Records, nowWallUs: number): DiskWr
   const stored = records.get(key)?.feature?.document;
   const earlier = stored === undefined ? null : readDocument(pure, voidingShape, stored);
   const seenWallUs = records.get(KNOWN_HOSTS_KEY)?.knownHosts?.seenWallUs ?? 0;
-  const wallUs = Math.max(nowWallUs, earlier?.wallUs ?? 0, seenWallUs);
-  const document = writeDocument(pure, voidingShape, { wallUs });
+  const wallUs = Math.max(nowWallUs, earlier?.wallUs ?? 0, earlier?.keysWallUs ?? 0, seenWallUs);
+  const document = writeDocument(pure, voidingShape, { wallUs, keysWallUs: null });
   return { key, record: recordOf({ feature: { feature: voiding.name, document } }) };
 }
 

@@ -42,6 +42,8 @@ import type { Device, Respond } from './device.ts';
 import { isFull } from '../base/durable-file.ts';
 import { parseJournalName } from './journal-ring.ts';
 import { podOfKey, PodStore } from './pod-store.ts';
+import { markWriteOf } from '../../core/rollback/mark.ts';
+import { originOf } from './folder-origin.ts';
 import { findContentsInDamagedLogs, listDamagedLogs, type RecordLog } from './record-log.ts';
 import { withReserve } from './reserve.ts';
 import { BOOT_FILE, checkStoredFormat, CONTENTS_FOLDER, STORED_FORMAT, USAGE_FILE } from './stored-format.ts';
@@ -205,13 +207,16 @@ export class Disk implements Device {
     const log = this.migrate();
     this.usageRepair.noteCommit();
     if (log.isPutBack) this.events.onPutBack?.();
+    const isCurrent = log.loss === null && originOf(this.folder, log) === 'current';
+    const marks = isCurrent ? [] : [markWriteOf(this.ids)];
     if (log.loss !== null) {
       noteLoss(this.folder, LOG_PARTS, log.loss);
       // A host that believes it is alone would not wait for the others, whose addition may be among the lost records.
       const known = log.records.get(KNOWN_HOSTS_KEY)?.record.knownHosts;
       const isAlone = (known?.majority ? hostsIn(known.majority.set) : known?.hosts)?.length === 1;
-      withReserve(this.folder, () => log.forgetStale(isAlone ? [KNOWN_HOSTS_KEY] : []));
-    } else if (log.isPutBack) withReserve(this.folder, () => log.forgetStale());
+      const forgotten = isAlone ? [{ key: KNOWN_HOSTS_KEY, record: null }] : [];
+      withReserve(this.folder, () => log.forgetStale([...marks, ...forgotten]));
+    } else if (log.isPutBack) withReserve(this.folder, () => log.forgetStale(marks));
     else if (log.hasUsage) withReserve(this.folder, () => log.rewrite());
     for (const [key, { record }] of log.records) if (podOfKey(key) === null) this.files.replace(null, record);
     const pods = new PodStore(log, {

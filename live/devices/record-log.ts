@@ -95,6 +95,8 @@ export class RecordLog {
   readonly loss: string | null;
   /** True if the file is a restored backup, or the whole folder is a copy. */
   readonly isPutBack: boolean;
+  /** True if the folder has the marker of some log, which a copy includes and a backup does not. */
+  readonly hasMarker: boolean;
   /** True if the file still contains usage records. Compaction drops them, so `onUsage` must have saved them. */
   hasUsage = false;
   /** The offset after the last intact line that the constructor read, or 0 if the header is damaged. */
@@ -115,7 +117,7 @@ export class RecordLog {
   private readonly folderPrint: string;
   /** False if the file must be rewritten before the next append. */
   private isSound: boolean;
-  private hasOlderHeader = false;
+  hasOlderHeader = false;
   /** The contents of a damaged file, until they have been preserved. */
   private damagedBytes: Buffer | null = null;
 
@@ -130,6 +132,7 @@ export class RecordLog {
     const bytes = given === undefined ? readIfThere(path) : given;
     // A running node may append or compact while another process reads its log.
     const acknowledged = markBefore && Math.min(markBefore, this.mark.read() ?? 0);
+    this.hasMarker = existsSync(markerPathOf(path));
     this.isPutBack =
       isSnapshot ||
       (bytes !== null && readIfThere(markerPathOf(path))?.includes(fingerprintOf(path)) !== true);
@@ -145,9 +148,14 @@ export class RecordLog {
     return this.damagedBytes !== null;
   }
 
-  /** Drops the records that are unsafe to use after a restore from backup. Throws file system errors. */
-  forgetStale(alsoKeys: readonly string[] = []): void {
-    for (const key of alsoKeys) this.hold(key, null);
+  /** Accepts a copied log as the node's own, from the next time that it is read. */
+  acceptPlace(): void {
+    writeDurably(markerPathOf(this.path), fingerprintOf(this.path));
+  }
+
+  /** Drops the records that are unsafe to use after a restore from backup, and applies the writes. Throws file system errors. */
+  forgetStale(writes: readonly DiskWrite[] = []): void {
+    if (writes.length > 0) this.take(writes, this.lineOf(writes).length);
     for (const [key, { record }] of this.records) if (!outlivesBackup(record)) this.hold(key, null);
     this.rewrite();
   }

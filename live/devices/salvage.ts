@@ -3,6 +3,7 @@ import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { metadataKey, podKey } from '../../core/schema/pod-records.ts';
 import type { DiskRecord, DiskWrite } from '../../core/schema/disk-records.ts';
+import { markWriteOf } from '../../core/rollback/mark.ts';
 import { salvageWritesOf } from '../../core/voiding/salvage.ts';
 import { LiveIds } from '../base/identity.ts';
 import { refsOf } from './content-files.ts';
@@ -90,7 +91,7 @@ function voidingOf({ records }: RecordLog, ids: LiveIds): DiskWrite[] {
 function appendVoiding(folder: string, log: RecordLog, ids: LiveIds): void {
   withReserve(folder, () => {
     const writes = voidingOf(log, ids);
-    log.forgetStale();
+    log.forgetStale([markWriteOf(ids)]);
     while (writes.length > 0) log.append(writes.splice(0, MAX_LINE_WRITES));
   });
 }

@@ -19,6 +19,7 @@ import type { KeyConflict } from '../net/instances.ts';
 import { podHealthOf, type PodHealth } from '../node/pod-health.ts';
 import { readinessOf, type Readiness } from '../node/readiness.ts';
 import { governanceWarningsOf, openVotesOf, type GovernanceReport } from '../ops/governance-report.ts';
+import { listRollbackNotes } from '../ops/rollback-checks.ts';
 import { listMajorityNotes } from '../ops/majority-checks.ts';
 import { listClockNotes, listEndedNotices } from '../ops/notice-notes.ts';
 import type { Note } from '../ops/problem.ts';
@@ -200,6 +201,7 @@ export async function reportRunning(host: AdminHost): Promise<NodeReport> {
     diskFaults: [...(live.disk.scrub?.faults.values() ?? [])],
     notes: [
       ...listMajorityNotes(node, live.driver.readClocks()),
+      ...listRollbackNotes(live),
       ...listReplicaNotes(live, pods?.confined ?? 0),
       ...listEndedNotices(node, live.driver.readClocks()),
       ...listClockNotes(node, live.driver.readClocks(), resolve(folder)),

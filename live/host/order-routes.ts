@@ -3,16 +3,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import type { Express } from 'express';
 import { payloadOf, type Kind } from '../../core/kernel/payload.ts';
 import { KINDS } from '../../core/node/protocol.ts';
-import {
-  JOIN,
-  LEAVE,
-  LEFT,
-  MAJORITY_RESET,
-  MODEL,
-  POD_OVERRIDE,
-  REFUSED,
-  RESET_MAJORITY,
-} from '../../core/schema/kinds.ts';
+import { JOIN, LEAVE, LEFT, MODEL, POD_OVERRIDE, REFUSED, RESET_MAJORITY } from '../../core/schema/kinds.ts';
 import { NOT_READY } from '../../core/schema/outcomes.ts';
 import { NodeDiscovery, OrderRefused } from '../node/cluster-discovery.ts';
 import type { NodeConsole } from '../../core/node/console.ts';
@@ -22,10 +13,10 @@ import { clusterOf, type BoardReplica } from '../cluster/board-replica.ts';
 import { listingFor } from '../http/models/models-http.ts';
 import { runtimeOf, type AdminHost } from './admin-host.ts';
 import { AdminError } from '../folder/admin-socket.ts';
-import type { MajorityReset } from '../../core/schema/host-sets.ts';
-import { noteReset } from './restore-note.ts';
+import { REOPEN } from '../../core/rollback/messages.ts';
+import { reportRollback } from '../ops/rollback-checks.ts';
 
-const ORDERS: readonly unknown[] = [MODEL, POD_OVERRIDE, RESET_MAJORITY];
+const ORDERS: readonly unknown[] = [MODEL, POD_OVERRIDE, RESET_MAJORITY, REOPEN];
 const REJOIN_MS = 60_000;
 const POLL_MS = 100;
 const DISCOVERY_METHODS = [
@@ -46,6 +37,11 @@ export function routeOrders(app: Express, host: AdminHost): void {
     if (models === null) throw new AdminError('this node has no model registry; name a compute node');
     response.json(await listingFor(request, live, models));
   });
+  app.get('/rollback', async (_request, response) => {
+    const { live, booted } = runtimeOf(host);
+    await booted;
+    response.json({ rollback: reportRollback(live) });
+  });
   app.post('/orders', async (request, response) => {
     const { live, console, booted } = runtimeOf(host);
     const { kind, body } = fieldsOf(request.body, 'the order');
@@ -54,8 +50,6 @@ export function routeOrders(app: Express, host: AdminHost): void {
     const order = fromJson(message.body, body, live.ids, 'body');
     await booted;
     console.ask(message.kind, order, ({ kind: replyKind, body: reply }) => {
-      if (replyKind === MAJORITY_RESET && fieldsOf(order, 'body')['isPreview'] !== true)
-        rememberReset(host, reply);
       const json = toJson(KINDS[replyKind]!.body, reply, (peer) => live.ids.idOf(peer));
       if (!response.headersSent) response.json({ kind: replyKind, body: json });
       return true;
@@ -77,16 +71,6 @@ export function routeOrders(app: Express, host: AdminHost): void {
         response.json({ refusal: [code, message.slice(code.length + 2), canBeTriedAgain], reason });
       }
     });
-}
-
-/** Never throws, because the reset has already taken effect. */
-function rememberReset({ folder, log }: AdminHost, { podHosts, keyHosts }: MajorityReset): void {
-  if (podHosts === null && keyHosts === null) return;
-  try {
-    noteReset(folder);
-  } catch (error) {
-    log.error({ reason: (error as Error).message }, 'cannot store the note about the majority reset');
-  }
 }
 
 /**

@@ -7,6 +7,7 @@
  */
 import type { Logger } from 'pino';
 import { memberCardsOf } from '../../core/board/supply.ts';
+import { HOST_TYPES } from '../../core/economy/api-keys/state.ts';
 import { billingStatusOf } from '../../core/economy/usage/completeness.ts';
 import { isStarted } from '../../core/membership/members.ts';
 import { hasLease, lacksMetadata } from '../../core/pods/metadata/lease.ts';
@@ -20,6 +21,7 @@ import { readDocuments } from '../folder/documents.ts';
 import type { LiveNode } from '../node/live-node.ts';
 import { rosterOf, type RosterEntry } from '../node/roster.ts';
 import { fetchReport, isUp } from '../ops/cluster-view.ts';
+import { shellWord } from '../ops/problem.ts';
 import { summariseRecords } from '../ops/service-report.ts';
 
 const CHECK_MS = 1_000;
@@ -28,17 +30,39 @@ const MAX_ASKED = 8;
 /** Throws unless the folder's cluster has another node that could have the lost records. */
 export function checkRecoverable(folder: string, loss: Loss): void {
   if (!('ledger' in loss || 'policies' in loss)) return;
+  const roles = readRoles(folder);
+  if (roles !== null) checkSources(folder, loss, roles);
+}
+
+/** Throws if a copied folder would close its cluster, so that its owner can first confirm that it was only moved (R6.1-14). */
+export function checkCopy(folder: string): void {
+  const [own, ...others] = readRoles(folder) ?? [];
+  if (own === undefined) return;
+  const isOnly = (wanted: readonly string[]): boolean => {
+    const hasRole = (roles: readonly string[]): boolean => roles.some((role) => wanted.includes(role));
+    return hasRole(own) && !others.some(hasRole);
+  };
+  if (isOnly(['pod-host']) || isOnly(HOST_TYPES))
+    throw new Error(
+      'The folder is a copy, and no other node can confirm that it has all locks and revocations. ' +
+        `If the node was stopped before the copy was made, and has not run since:\n  watershed node confirm-move ${shellWord(folder)} --yes\n` +
+        `If the copy may be outdated, void earlier grants and API keys, and let the operators resubmit their entries:\n  watershed node salvage ${shellWord(folder)} --yes`,
+    );
+}
+
+/** Returns the roles of this node, and then those of each other member. */
+function readRoles(folder: string): (readonly string[])[] | null {
   const ids = new LiveIds([]);
   const documents = readDocuments(folder, ids);
   const state = readState(folder, ids);
   // Without a board, only the running node learns of the other members.
-  if (documents === null || state === null) return;
+  if (documents === null || state === null) return null;
   const authority = readAuthority([folder], documents.genesis, ids);
   const cards = memberCardsOf(liveBoard(ids, () => authority).adopt(state.board));
   const self = ids.peerOf(readIdentity(folder).id);
   const own = cards.find(({ node }) => node === self);
   const others = cards.filter((card) => card !== own).map(({ roles }) => roles);
-  checkSources(folder, loss, [own?.roles ?? [], ...others]);
+  return [own?.roles ?? [], ...others];
 }
 
 /** @param roles the roles of this node, and then those of each other member */

@@ -34,10 +34,11 @@ import type { Diagnosis } from '../ops/service-check.ts';
 import { Operations } from './operations.ts';
 import { expiriesOfNode } from './expiry.ts';
 import { HealthLog } from './health-log.ts';
+import { routeResubmissions } from '../http/cluster/resubmission-http.ts';
 import { routeVouches } from './vouching.ts';
 import { codeOf, explain } from '../../core/wording/reason.ts';
 import type { ScrubEvents } from '../devices/folder-scrub.ts';
-import { checkRecoverable, Recovery } from './recovery.ts';
+import { checkCopy, checkRecoverable, Recovery } from './recovery.ts';
 
 const DRAIN_POLL_MS = 50;
 /** The longest wait for the last token counts, which a node that has failed never stores. */
@@ -107,6 +108,7 @@ export class NodeRuntime {
       },
       scrub: events.scrub ?? {},
       checkLoss: (loss) => checkRecoverable(folder, loss),
+      checkCopy: () => checkCopy(folder),
       onMigrating: (progress) => log.info(progress),
       onPutBack: () => log.warn('the folder is a restored backup or a copy; rejoining as after an absence'),
     });
@@ -162,6 +164,7 @@ export class NodeRuntime {
     live.handler = createHttp(live, this.user, this.visitors, onError, [
       this.operations,
       { mount: (app) => routeCluster(app, live) },
+      { mount: (app, authenticator) => routeResubmissions(app, live, authenticator, this.console) },
       { mount: (app, authenticator) => routeVouches(app, this, authenticator) },
     ]);
     log.info({ port: live.port, bootCount: live.bootCount, provider: live.config.provider }, 'listening');

@@ -18,6 +18,7 @@ import { Denied, sendDenied } from './access/denied.ts';
 import { routeKeys } from './access/keys-http.ts';
 import { Bookkeeper } from './economy/bookkeeper.ts';
 import { routeContents } from './models/contents-http.ts';
+import { describeRollback } from './cluster/resubmission-http.ts';
 import { routeDecisions } from './cluster/decisions-http.ts';
 import type { GatewayUser } from './inference/gateway-user.ts';
 import { callerOf, createGuard, isGuarded } from './access/guard.ts';
@@ -95,7 +96,15 @@ export function createHttp(
     const isStranger = isGuarded(request) && callerOf(request) === undefined;
     const known = (isStranger ? describeIdentity(live) : describeNode(live)) as object;
     const genesis = genesisHash(live.ids, live.driver.node.config.genesis);
-    const description = { ...known, genesis, protocol: PROTOCOL, hasPodChunks: true, wallMs: Date.now() };
+    const rollback = describeRollback(live.driver.node);
+    const description = {
+      ...known,
+      genesis,
+      rollback,
+      protocol: PROTOCOL,
+      hasPodChunks: true,
+      wallMs: Date.now(),
+    };
     response.json(isGuarded(request) ? { ...description, isGuarded: true } : description);
   });
   app.get('/metrics', async (_request, response) => {

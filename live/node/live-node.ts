@@ -49,6 +49,7 @@ import { VERSION } from '../../core/node/version.ts';
 import type { ScrubEvents } from '../devices/folder-scrub.ts';
 import { noteLoss, type Loss } from '../devices/loss.ts';
 import { USAGE_FILE } from '../devices/stored-format.ts';
+import { originOf } from '../devices/folder-origin.ts';
 import { UsageDamaged } from '../devices/usage-database.ts';
 import type { ListedRoute } from './listed-route.ts';
 
@@ -56,6 +57,8 @@ export interface LiveNodeEvents {
   readonly scrub?: ScrubEvents;
   /** Called before a damaged log is replaced. It throws if the node must not boot with this loss. */
   checkLoss?(loss: Loss): void;
+  /** Called before the node first writes to a copied folder. It throws if the node must not boot from a copy. */
+  checkCopy?(): void;
   onNoted(envelope: Envelope<typeof NOTED>, wallUs: number): void;
   /** Called when the node stops because its disk failed or the core threw. */
   onFailed(error: Error): void;
@@ -196,8 +199,9 @@ export class LiveNode {
       onDamaged: (pod, hash) =>
         this.notifyCore({ kind: VERIFIED, from: DISK, origin: self, body: { pod, hash, isIntact: false } }),
     });
-    this.disk.migrate((progress) => events.onMigrating?.(progress));
+    const log = this.disk.migrate((progress) => events.onMigrating?.(progress));
     events.checkLoss?.(this.disk.loss);
+    if (originOf(folder, log) === 'copied') events.checkCopy?.();
     const { count, number } = recordBoot(folder, Date.now() * 1_000);
     keepReserve(folder);
     this.room = new DiskSpace(folder);

@@ -1,5 +1,8 @@
 /** Checks that the pod hosts and the key hosts each have a majority, and names the way back to one (R6.1-11). */
 import type { Peer } from '../../core/kernel/peers.ts';
+import { isKeyHost } from '../../core/economy/api-keys/hosts.ts';
+import { awaitedPeersOf } from '../../core/rollback/reports.ts';
+import { rollbackStatusOf } from '../../core/rollback/state.ts';
 import { formsMajority, type Shortfall } from '../../core/majority/counting.ts';
 import { hostsIn } from '../../core/majority/host-set.ts';
 import { isStarted } from '../../core/membership/members.ts';
@@ -80,12 +83,17 @@ export function knowsMajorities({ node, now, members }: ClusterView): boolean {
   return members.every((one) => isUp(one) || !reached.includes(one.peer));
 }
 
-/** Returns null unless this node lacks a majority, or the pod hosts report that they do. */
+/** Returns null unless this node lacks a majority or waits after a restore, or the pod hosts report no majority. */
 export function findReset(view: ClusterView, folder: string): RecoveryStep | null {
   const { node, members } = view;
   const shortfalls = listShortfalls(view);
-  if (shortfalls.length > 0) {
-    const lost = shortfalls.flatMap(({ silent }) => silent.map((host) => node.pure.idOf(host)));
+  const isWaiting = isKeyHost(node) && rollbackStatusOf(node)?.state === 'waiting';
+  if (shortfalls.length > 0 || isWaiting) {
+    const down = members.filter((one) => !isUp(one)).map(({ peer }) => peer);
+    const awaited = isWaiting ? awaitedPeersOf(node, view.now).filter((peer) => down.includes(peer)) : [];
+    const lost = [...shortfalls.flatMap(({ silent }) => silent), ...awaited].map((host) =>
+      node.pure.idOf(host),
+    );
     return { lost, advice: adviseReset(folder) };
   }
   const stuck = members.find(({ report }) => report?.pods?.hasMajority === false);
@@ -102,7 +110,7 @@ function listShortfalls({ node, now }: ClusterView): Shortfall[] {
 }
 
 function adviseReset(folder: string): string {
-  return `Reset the majority, which may undo revocations, policies, deletions and ledger entries that only the lost disks stored: watershed node reset-majority ${shellWord(folder)}`;
+  return `Reset the majority, which voids earlier grants or API keys, and closes the cluster until every operator has resubmitted: watershed node reset-majority ${shellWord(folder)}`;
 }
 
 /** Warns if hosts are absent, and the majority would not survive the absence of one more. */

@@ -31,7 +31,7 @@ export interface Problem extends Finding {
 export interface Note extends Pick<Finding, 'message' | 'remedy'> {
   readonly code:
     | 'restored'
-    | 'majority-reset'
+    | 'resubmission-missing'
     | 'majority-unchecked'
     | 'single-replica'
     | 'no-eligible-host'

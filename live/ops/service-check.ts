@@ -31,6 +31,7 @@ import { findRemovalSteps, type RemovalSteps } from './removal-steps.ts';
 import { MEMBER_TRUST, reportService, type ServiceSettings } from './service-report.ts';
 import { labelOf } from './governance-report.ts';
 import { checkLog, type LogView } from './validator-checks.ts';
+import { checkRollback } from './rollback-checks.ts';
 import { checkMajorities } from './majority-checks.ts';
 
 /** Limits the work that other nodes and clients can cause. */
@@ -95,6 +96,7 @@ export class ServiceCheck {
     };
     const council = councilArchiveOf(live)?.chain;
     const problems = [
+      ...checkRollback(live, folder),
       ...checkRoutes(view, routes),
       ...this.checkRefusals(view, routes),
       ...this.capacity.check(performance.now()),

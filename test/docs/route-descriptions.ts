@@ -74,6 +74,10 @@ export const POLICY_ROUTES: Groups = {
       'At a bridge, returns the debts between this cluster and its partners. `incomplete` says why it may lack records.',
   },
   management: {
+    'POST /v1/decisions':
+      'Accepts up to 32 `documents` that the decision log has [lost](../internals/rollbacks.md): its charter, decisions and resolutions.',
+    'POST /v1/resubmission':
+      "Returns which of the caller's `entries` (hashes) the ledger lacks, and the operators whose [resubmission](../internals/rollbacks.md) is missing.",
     'GET /v1/decisions':
       "Returns the decision log and the settings in force. The council's log is under `council`.",
     'GET /v1/trust':

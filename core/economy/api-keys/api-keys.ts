@@ -52,7 +52,7 @@ import { majorityHolding, startMajority } from '../../majority/reconfiguration.t
 import { restoreMajority } from '../../majority/state.ts';
 import { horizonOf, viewKeyHosts } from './majority.ts';
 import { hostsIn } from '../../majority/host-set.ts';
-import { isVoid } from '../../schema/config.ts';
+import { isKeyVoid } from '../../schema/config.ts';
 
 /** Submits a grant or a revocation. The owner repeats it until the reply says that a majority has stored it. */
 export const KEY_SUBMIT = kindOf('REQUEST', 30);
@@ -237,7 +237,7 @@ function findNewKeyError({ node, now, state }: KeysStep, { grant, revocation }: 
   if (grant.untilWallUs - grant.issuedWallUs > MAX_KEY_LIFETIME_US) return because('key-too-long');
   if (revocation === null && grant.issuedWallUs < (state?.horizonWallUs ?? horizonOfEpoch(node.epoch)))
     return because('key-predates-data');
-  if (revocation === null && isVoid(node.config, grant.issuedWallUs)) return because('key-predates-data');
+  if (revocation === null && isKeyVoid(node.config, grant.issuedWallUs)) return because('key-predates-data');
   const all = [...(state?.entries.values() ?? [])]
     .map((entry) => entry.grant)
     .filter(({ untilWallUs }) => untilWallUs > now.wallUs);

@@ -7,7 +7,7 @@ import { isOperatorInOffice } from '../../trust/authority.ts';
 import { otherHostsOf } from './hosts.ts';
 import type { ApiKeys, Entry, KeyRecord } from './state.ts';
 import { formsMajority } from '../../majority/counting.ts';
-import { isVoid } from '../../schema/config.ts';
+import { isKeyVoid } from '../../schema/config.ts';
 import { isRevokedByOperators } from '../ledger/standing.ts';
 
 /** The longest time for which a gateway accepts a key after its revocation was confirmed. */
@@ -40,7 +40,7 @@ export function keyStatusOf(node: Node, now: Now, id: string): KeyStatus {
   const entry = keys?.entries.get(id);
   if (keys === null || entry === undefined) return 'unknown';
   const { owner, untilWallUs, quotaTokens } = entry.grant;
-  if (entry.revocation !== null || isVoid(node.config, entry.grant.issuedWallUs)) return 'revoked';
+  if (entry.revocation !== null || isKeyVoid(node.config, entry.grant.issuedWallUs)) return 'revoked';
   if (now.wallUs >= untilWallUs) return 'expired';
   if (!mayOwnKeys(node, owner, now.wallUs)) return 'no-account';
   if (isRevokedByOperators(recordsOf(node), id, entry.grant, now.wallUs)) return 'revoked';

@@ -67,8 +67,9 @@ export const pageShape = record({
   horizonWallUs: integer,
   hosts: hostListShape,
   majority: trailingField(hostReportShape),
-  /** After a salvage, the time up to which consents and API keys are void. */
+  /** After a salvage or a rollback, the times up to which consents and API keys are void. */
   voidedWallUs: trailingField(integer),
+  voidedKeysWallUs: trailingField(integer),
 });
 export type Page = Readonly<Of<typeof pageShape>>;
 
@@ -135,6 +136,7 @@ export function onPull(step: KeysStep, asked: Pull, envelope: Envelope): void {
     hosts: keys.hosts,
     majority: reportOf(keys.majority, asked.majority?.checksum),
     voidedWallUs: node.config.voidedWallUs ?? null,
+    voidedKeysWallUs: node.config.voidedKeysWallUs ?? null,
   } satisfies Page);
   if (asked.hasNews) pull(step, keys, envelope.from);
 }
@@ -146,7 +148,7 @@ export function onPage(step: KeysStep, page: Page, { from, origin, originBoot }:
   if (keys === null || link === undefined || !isOwnPull) return;
   if (page.after > (page.boot === link.boot ? link.received : 0)) return;
   if (!page.majority || !acceptReport(step, keys, from, page.majority)) return;
-  if (!node.hooks.learnVoiding(step, page.voidedWallUs)) return;
+  if (!node.hooks.learnVoiding(step, page.voidedWallUs, page.voidedKeysWallUs)) return;
   // Stop at a forged key, because the rest of such a page cannot be trusted to be complete.
   if (!page.keys.every((key) => acceptKey(step, keys, key))) return;
   if (page.boot !== link.boot) Object.assign(link, { boot: page.boot, received: 0, complete: 0, stored: 0 });

@@ -151,9 +151,22 @@ export const PODS = {
   'reset-too-early':
     'the node is outside its cluster or still contacting the other hosts; retry in 10 seconds',
   'pod-majority-reset':
-    'an operator reset the majority of pod hosts: revocations, policies and deletions that only the missing hosts stored are undone',
-  'key-majority-reset':
-    'an operator reset the majority of key hosts: API keys whose revocation only the missing hosts stored work again',
+    'an operator reset the majority of pod hosts: earlier grants are void, and members must resubmit policies and deletions',
+  'key-majority-reset': 'an operator reset the majority of key hosts: earlier API keys are void',
+  'restore-incomplete':
+    'this node may have lost records, and waits for another node that has them; retry later, or use another gateway',
+  'cluster-closed':
+    'the cluster has lost records, and is closed until its operators have resubmitted theirs; each operator runs `watershed ledger accounts`',
+  'cluster-reopened': (missing: number) =>
+    `a node's owner opened the cluster without the records of ${missing} of its operators`,
+  'resubmit-operator-only': 'only operators in office may resubmit entries',
+  'resubmission-outdated':
+    'the node has restarted, or the cluster has lost records again; repeat the command',
+  'needs-fresh-signature':
+    'an operator has not resubmitted its records since the restore, and may have cancelled this entry; sign it again',
+  'reopen-owner-only': "only the node's owner may open a closed cluster",
+  'reopen-at-key-host':
+    'only a gateway, an index node or a pod host can open the cluster; run the command on one',
   'pods-may-reappear': 'pods whose deletion was never certified may reappear',
   'quarantine-released': (warning: string) => `an operator released the quarantine: ${warning}`,
   policy: (version: number, regions: string) => `version ${version} of its policy: in ${regions}`,

@@ -8,6 +8,7 @@ import { peerIdOf } from '../../net/peer-tls.ts';
 import type { LiveNode } from '../../node/live-node.ts';
 import { authenticateKey, type ApiKey } from './api-key-access.ts';
 import { SignatureError, type Authenticator } from './authenticator.ts';
+import { checkOpen } from './closed-cluster.ts';
 import { allowOrigin } from './cors.ts';
 import { Denied, sendDenied } from './denied.ts';
 import { rolesOf, type Role } from './roles.ts';
@@ -98,9 +99,12 @@ function admit(
   try {
     caller = identify(live, authenticator, request);
   } catch (error) {
+    if (error instanceof Denied && (error.status === 403 || needs.length === 0))
+      checkOpen(live.driver.node, request, rules, []);
     if (error instanceof Denied && needs.length === 0) return true;
     throw error;
   }
+  checkOpen(live.driver.node, request, rules, caller.roles);
   // An API key or a tester must not see what a public route shows only to known callers.
   if (needs.length === 0 && (caller.key !== undefined || caller.roles.includes('tester'))) return true;
   const unmet = needs.find((allowed) => !caller.roles.some((role) => allowed.includes(role)));

@@ -76,6 +76,13 @@ export const ROUTES: readonly RouteRule[] = [
   { method: 'post', path: '/v1/vouches', allow: ['admin'] },
 
   { method: 'get', path: '/v1/decisions', allow: CLUSTER_READERS },
+  {
+    method: 'post',
+    path: '/v1/decisions',
+    allow: 'public',
+    checks: 'the key of an operator in office, or any key after a rollback',
+  },
+  { method: 'post', path: '/v1/resubmission', allow: ['operator'] },
   { method: 'get', path: '/v1/models', allow: CLUSTER_READERS },
   { method: 'get', path: '/v1/pod-hosts', allow: CLUSTER_READERS },
   { method: 'post', path: '/v1/messages/:type/:operation', allow: ['operator'] },

@@ -100,7 +100,7 @@ export class KeyLimitsCheck extends InternalCheck {
     if (counted < least || counted > most)
       return `counts ${counted} tokens for an API key instead of ${least} to ${most}`;
     if (revocation !== null && !isRevoking) return 'has a revocation that the owner never signed';
-    const hasVoided = grant.issuedWallUs <= (gateway.node.config.voidedWallUs ?? 0);
+    const hasVoided = grant.issuedWallUs <= (gateway.node.config.voidedKeysWallUs ?? 0);
     const refusals = {
       revoked: revocation !== null || (hasVoided && mayBeVoid(world, grant.issuedWallUs)),
       expired: world.stepper.clockOf(gateway).wallUs >= grant.untilWallUs,
