@@ -32,8 +32,7 @@ import { currencyOf, readLedgerDocument, type LedgerReport } from '../../live/cl
 import { readCount } from '../../formats/numbers.ts';
 import { PREPAID_TOKENS } from '../../sim/scenario/economy/resolve-economy.ts';
 import { decodeText, SAVE_AS_UTF8 } from '../../formats/text-encoding.ts';
-import { idOfKeyText } from '../../live/base/key-text.ts';
-import { printStepsAfterApplicantAccount, printStepsAfterFirstTariff } from '../terminal/next-steps.ts';
+import { printStepsAfterFirstTariff } from '../terminal/next-steps.ts';
 import { findSubscriber } from './account-names.ts';
 import { formatDay, isImported, isNear } from './import-plan.ts';
 import { checkLength, isSameDay, readBankLine, type BankLine, type BankOptions } from './bank-reference.ts';
@@ -187,7 +186,6 @@ export function enterSubscription(who: string, options: SubscribeOptions): Promi
     await explainReopening(session, draft);
     const next = known.find((one) => one.fromWallUs > fromWallUs && one.fromWallUs < untilWallUs);
     if (next !== undefined) printLine(describeSuccessor(next, log.wallUs));
-    if (idOfKeyText(who) !== null) printStepsAfterApplicantAccount();
   });
 }
 

@@ -49,7 +49,7 @@ export function addGovernanceCommands(program: CliCommand): void {
     )
     .addOption(scopeOption())
     .examples('apply ann.json --name Ann --key ann-key')
-    .action(operatorAction(async () => (await import('./operator.ts')).apply));
+    .action(operatorAction(async () => (await import('./applications.ts')).apply));
   signed(
     'propose',
     'Submit a proposal',
@@ -77,7 +77,14 @@ export function addGovernanceCommands(program: CliCommand): void {
       repeatable,
     )
     .option('--remove-node <node>', 'expel a node, by name or id (default track: emergency)', repeatable)
-    .option('--threshold <n>', 'set the number of operator signatures needed to admit a node', count)
+    .option('--lose-data', 'with --remove-node: give up the pods that only the removed nodes store')
+    .option('--temporary', 'let an emergency removal lapse, even if it has enough votes to be permanent')
+    .option('--readmit-node <node>', 'let a removed node be a member again', repeatable)
+    .option(
+      '--threshold <n>',
+      'set the number of operator signatures needed to admit a node (default with --admit: a majority of three or more)',
+      count,
+    )
     .option('--rule <rule>', 'change a voting rule, e.g. policy.ballot=3d', repeatable)
     .addOption(
       new Option(
@@ -161,6 +168,7 @@ export function addGovernanceCommands(program: CliCommand): void {
     .argument('<choice>', 'yes, no or abstain')
     .addOption(scopeOption())
     .idempotent()
+    .option('--lose-data', 'vote for a removal that loses pods, although the proposal does not say so')
     .yesOption('do not ask before voting for a removal')
     .examples('vote "More retries" yes --key 2')
     .action(operatorAction(async () => (await import('./operator.ts')).vote));

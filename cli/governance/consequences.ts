@@ -3,6 +3,7 @@ import { isDeepStrictEqual } from 'node:util';
 import { CHANGES, type Change } from '../../core/governance/documents/changes.ts';
 import { findTrackError } from '../../core/governance/documents/tracks.ts';
 import { keyOf, rulesAt, type Rules } from '../../core/governance/rules/rules.ts';
+import { withThreshold } from '../../core/governance/rules/threshold.ts';
 import { NEVER_US } from '../../core/kernel/time.ts';
 import { explain } from '../../core/wording/reason.ts';
 import { describeChange } from '../../live/client/change-text.ts';
@@ -19,7 +20,7 @@ export function rulesAfter(
   const { chain } = archive!;
   const terms = { decision: '', height: chain.height + 1, fromWallUs: wallUs, untilWallUs: NEVER_US };
   const effects = changes.map((change) => ({ ...terms, change, votesFromWallUs: wallUs + probationUs }));
-  return rulesAt(chain, [...chain.effects, ...effects], wallUs);
+  return rulesAt(chain, withThreshold(chain, [...chain.effects, ...effects], effects), wallUs);
 }
 
 /** Describes how a proposal contradicts itself, or returns null. */

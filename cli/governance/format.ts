@@ -29,6 +29,7 @@ import { isReview, votersOn } from '../../core/governance/councils/model-reviews
 import type { Peer } from '../../core/kernel/peers.ts';
 import { isContinuation } from '../../core/governance/log/continuation.ts';
 import { dateOf } from '../../core/governance/log/decisions.ts';
+import { describeTerms } from './proposal-terms.ts';
 import { describeRemovals } from './removal-text.ts';
 import { describeTiming } from './timing.ts';
 import { findMissedEffect } from '../../live/client/expiry.ts';
@@ -162,13 +163,14 @@ export function describeChanges(
   log: DecisionLog,
   { changes }: { readonly changes: readonly Change[] },
 ): string[] {
-  return changes.flatMap((change, i) => {
+  const lines = changes.flatMap((change, i) => {
     if (describeReplacement(log, change, changes[i + 1]) !== null) return [];
     return [
       escapeControls(describeReplacement(log, changes[i - 1], change) ?? describeChange(change, log)),
       ...(CHANGES[change.what] === 'tariff' ? describeProposedTariff(log, change.name) : []),
     ];
   });
+  return [...lines, ...describeTerms(changes)];
 }
 
 /** Lists the comments on a proposal, oldest first. */

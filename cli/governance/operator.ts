@@ -1,5 +1,4 @@
 /** Implements proposals, votes, delegations and validator appointments. */
-import { existsSync } from 'node:fs';
 import { isDeepStrictEqual } from 'node:util';
 import { openDocumentsOf } from '../../core/governance/log/archive.ts';
 import { EMERGENCY_TRACK } from '../../core/governance/documents/tracks.ts';
@@ -7,15 +6,12 @@ import { scheduleOf, trackOf } from '../../core/governance/log/chain.ts';
 import { MAX_COMMENT_BYTES, MAX_TITLE_BYTES, NO, YES } from '../../core/governance/documents/documents.ts';
 import { NEVER_US } from '../../core/kernel/time.ts';
 import { nameOf } from '../../core/governance/documents/hashes.ts';
-import { type Identity, hasIdentity, LiveIds, openIdentity, readIdentity } from '../../live/base/identity.ts';
-import { fieldsOf } from '../../live/base/json-shape.ts';
+import { type Identity, LiveIds, readIdentity } from '../../live/base/identity.ts';
 import { Caller, CallFailed } from '../../live/client/caller.ts';
 import {
-  changeOf,
   findOperator,
   readChanges,
   describeDuration,
-  type Candidate,
   type ChangeOptions,
 } from '../../live/client/change-text.ts';
 import type { DecisionLog } from '../../live/client/decision-log.ts';
@@ -23,7 +19,6 @@ import { Operator } from '../../live/client/operator.ts';
 import { listModelsAt } from '../../live/client/publisher.ts';
 import { isSameText } from '../../live/client/name-matching.ts';
 import { findShareWarnings } from '../../formats/vote-shares.ts';
-import { gatewaysIn } from '../connection/targets.ts';
 import { ClusterClient, keyFolder, type ClusterOptions } from '../connection/cluster-client.ts';
 import { describeConsequences, findContradiction } from './consequences.ts';
 import { warnOfMissingPeerings } from './council-text.ts';
@@ -31,9 +26,9 @@ import { describeChanges, formatTime, describeReviewers } from './format.ts';
 import { isReplacementKey, withKeyReplacements } from './key-replacement.ts';
 import { findDecision, findProposal } from './find-proposal.ts';
 import { printError, escapeControls, printLine } from '../terminal/lines.ts';
-import { readJsonInput, writeOutput } from '../terminal/files.ts';
-import { printStepsAfterVoteToAdmit, printStepsToUndoApplicantAccount } from '../terminal/next-steps.ts';
-import { admissionsIn, checkNewName, checkOperatorChanges, assignedValidators } from './operator-changes.ts';
+import { readApplication, withValidators } from './applications.ts';
+import { printStepsAfterVoteToAdmit } from '../terminal/next-steps.ts';
+import { admissionsIn, checkOperatorChanges } from './operator-changes.ts';
 import { findUnknownLogs, findUnknownNames } from './unknown-names.ts';
 import type { YesOption } from '../terminal/confirm.ts';
 import { UsageError } from '../terminal/usage.ts';
@@ -41,7 +36,7 @@ import { changedTracks, checkDelegation, currentDelegates, describeVotesNeeded }
 import { checkAuditChanges } from '../trust/audits.ts';
 import { warnOfDemotions } from '../trust/show.ts';
 import { warnOfStoppedModels } from './model-approval.ts';
-import { findNodesToRemove } from './removed-nodes.ts';
+import { findNodesToReadmit, findNodesToRemove } from './removed-nodes.ts';
 import {
   checkScope,
   findCouncilWarnings,
@@ -54,11 +49,13 @@ import { markRepeatedRemoval } from '../../core/governance/log/change-validation
 import { checkAppointee, checkStoppedAppointee, findAppointee } from './appointee.ts';
 import { continueLog, type RecoverOptions } from './continuation.ts';
 import { warnIfStalled } from './running-validators.ts';
-import { checkRemovals, confirmRemovals } from './removals.ts';
+import { withTerms, type TermOptions } from './proposal-terms.ts';
+import { checkRemovals, confirmRemovals, type LoseDataOption } from './removals.ts';
 import { settleFork, type SettleOptions } from './settle.ts';
 import { findLateConfirmations, warnOfLogDate } from './timing.ts';
 
-interface ProposeOptions extends ClusterOptions, CouncilOptions, YesOption, Omit<ChangeOptions, 'admit'> {
+interface ProposeOptions
+  extends ClusterOptions, CouncilOptions, YesOption, TermOptions, Omit<ChangeOptions, 'admit'> {
   readonly admit?: readonly string[];
   readonly replaceKey?: readonly string[];
   readonly track?: string;
@@ -95,20 +92,25 @@ export function propose(title: string, options: ProposeOptions): Promise<number>
       `the title must have 1 to ${MAX_TITLE_BYTES} bytes; add details with watershed discuss`,
     );
   checkScope(options, options.scope === 'council');
-  const admit = options.admit?.map((file) => readCandidate(file, options.scope));
+  const applications = options.admit?.map((file) => readApplication(file, options.scope)) ?? [];
   return withOperator(options, async ({ at, url, log, identity, operator }) => {
     const { chain } = operator;
     const modelVersion = (
       await Promise.all((options.modelVersion ?? []).map((one) => withHashes(one, url, at.reader)))
     ).flat();
     const removeNode = await findNodesToRemove({ at, url, log, identity }, options.removeNode ?? []);
-    const given = readChanges({ ...options, modelVersion, removeNode, admit: admit ?? [] }, log);
+    const readmitNode = findNodesToReadmit(log, options.readmitNode ?? []);
+    const admit = await withValidators(at, log, applications);
+    const given = readChanges({ ...options, modelVersion, removeNode, readmitNode, admit }, log);
     const release = options.release?.replace(/^[^=]*$/, `$&=${log.genesis.region.split('/')[0]}`);
     const releases = release === undefined ? [] : await withHashes(release, url, at.reader, '--release');
     const replaced = withKeyReplacements(given, options.replaceKey ?? [], log);
-    const changes = withCouncilChanges(replaced, options, releases, log, identity).map((change) =>
+    const isUrgent = removeNode.length > 0 && chain.rules.tracks.some((one) => one.name === EMERGENCY_TRACK);
+    const wanted = options.track ?? (isUrgent ? EMERGENCY_TRACK : undefined);
+    const marked = withCouncilChanges(replaced, options, releases, log, identity).map((change) =>
       markRepeatedRemoval(change, chain.rules),
     );
+    const changes = withTerms(log, marked, wanted, options);
     if (changes.length === 0 && options.removeNode !== undefined) return printLine('No proposal was made.');
     if (changes.length === 0)
       throw new UsageError(
@@ -117,8 +119,6 @@ export function propose(title: string, options: ProposeOptions): Promise<number>
     const contradiction = findContradiction(log, changes);
     if (contradiction !== null)
       throw new UsageError(escapeControls(`the proposal contradicts itself: ${contradiction}`));
-    const isUrgent = removeNode.length > 0 && chain.rules.tracks.some((one) => one.name === EMERGENCY_TRACK);
-    const wanted = options.track ?? (isUrgent ? EMERGENCY_TRACK : undefined);
     const known = log.proposals.find(
       ([, one]) =>
         isSameText(one.title, title) &&
@@ -127,7 +127,7 @@ export function propose(title: string, options: ProposeOptions): Promise<number>
     );
     if (known === undefined) await checkOperatorChanges(at, log, changes);
     await checkAuditChanges({ at, url, log, identity }, changes);
-    await checkRemovals({ at, url, log, identity }, changes);
+    await checkRemovals({ at, url, log, identity }, changes, options);
     if (known === undefined) await confirmRemovals({ at, url, log, identity }, changes, 'propose', options);
     const { name, proposal } =
       known === undefined
@@ -149,7 +149,7 @@ export function propose(title: string, options: ProposeOptions): Promise<number>
       printLine(
         `After the vote, the new key's owner must run \`watershed appoint NODE\`.${probationUs === 0 ? '' : ` The key votes after a probation of ${describeDuration(probationUs)}.`}`,
       );
-    if (removeNode.length > 0 && lastsUs !== NEVER_US)
+    if (removeNode.length > 0 && lastsUs !== NEVER_US && !changes.some(({ isLasting }) => isLasting))
       printLine(
         `The removal lapses after ${describeDuration(lastsUs)}, unless \`watershed propose --confirm\` makes it permanent.`,
       );
@@ -200,21 +200,13 @@ async function withHashes(
   return found.map(({ id }) => `${name}@sha256:${id}${value}`);
 }
 
-function readCandidate(file: string, wanted = 'cluster'): Candidate {
-  const { name, operator, teller: validator, boot, scope = 'cluster' } = fieldsOf(readJsonInput(file), file);
-  const isId = (id: unknown): id is string => typeof id === 'string' && /^[0-9a-f]{64}$/.test(id);
-  if (typeof name !== 'string' || !isId(operator) || !isId(validator) || !Number.isSafeInteger(boot))
-    throw new UsageError(`${file}: expected an application written by watershed apply`);
-  if (scope !== wanted)
-    throw new UsageError(
-      `${file} is not an application to a ${wanted}; give apply and propose the same --scope`,
-    );
-  return { name, operator, validator, boot: boot as number };
-}
-
 const CHOICES: Readonly<Record<string, number[]>> = { yes: [YES], no: [NO], abstain: [] };
 
-export function vote(word: string, typed: string, where: ClusterOptions & YesOption): Promise<number> {
+export function vote(
+  word: string,
+  typed: string,
+  where: ClusterOptions & YesOption & LoseDataOption,
+): Promise<number> {
   const choice = typed.toLowerCase();
   const chosen = Object.entries(CHOICES).find(([name]) => name === choice)?.[1];
   if (chosen === undefined) throw new UsageError(`${typed}: expected yes, no or abstain`);
@@ -245,7 +237,10 @@ export function vote(word: string, typed: string, where: ClusterOptions & YesOpt
     if (cast && cast.choice.join() !== chosen.join())
       throw new CallFailed('you have already voted differently; a second vote would invalidate both');
     if (choice === 'yes') await checkAuditChanges({ at, url, log, identity }, proposal.changes);
-    if (choice === 'yes') await checkRemovals({ at, url, log, identity }, proposal.changes);
+    if (choice === 'yes')
+      await checkRemovals({ at, url, log, identity }, proposal.changes, {
+        loseData: where.loseData === true || Boolean(cast),
+      });
     if (choice === 'yes' && !log.isCouncil)
       await warnOfDemotions({ at, url, log, identity }, proposal.changes);
     if (choice === 'yes' && !cast)
@@ -342,72 +337,4 @@ export function appoint(node: string, options: ClusterOptions & RecoverOptions):
     }
     await warnIfStalled(session, 'no appointment can be recorded');
   });
-}
-
-/** Writes an application, which existing operators need in order to admit a new one. */
-export async function apply(
-  file: string,
-  options: ClusterOptions & { name?: string; validator?: string },
-): Promise<number> {
-  const { key } = options;
-  if ((options.name === undefined) !== (options.scope === 'council'))
-    throw new UsageError(
-      'give either --name, to become an operator, or --scope council, for a seat that is named after your cluster',
-    );
-  if (key === undefined || (options.scope !== 'council' && /^\d+$/.test(key)))
-    throw new UsageError('--key must be a folder; a key is created there if it has none');
-  if (existsSync(file))
-    throw new UsageError(`${file} already exists; to apply again, delete it or name another file`);
-  // A gateway answers only signed requests.
-  const needsAccount = options.scope !== 'council' && gatewaysIn(options.federation) !== null;
-  if (needsAccount) openApplicantKey(key);
-  const at = new ClusterClient(options);
-  const { log } = await at.read(new LiveIds([])).catch((error: unknown) => {
-    if (options.scope !== 'council' || !(error instanceof CallFailed) || error.code !== 'NOT_ADMITTED')
-      throw error;
-    throw new CallFailed(
-      `the gateway does not know this key; add the line from \`watershed cluster key ${key}\` to \`admins\` in its node.yaml, and restart it`,
-    );
-  });
-  const { name = log.genesis.cluster } = options;
-  if (!log.isCouncil) checkNewName(log, name);
-  // A council application replaces the cluster's seat, and keeps its validator if that is running.
-  const kept = log.archive?.chain.rules.seats.find(({ place }) => log.isCouncil && place === name)?.validator;
-  const taken = assignedValidators(log).map((validator) => log.ids.idOf(validator));
-  const cards =
-    options.validator === undefined
-      ? await at.cards(log.genesis.cluster)
-      : [await at.card(options.validator)];
-  const card =
-    cards.find(({ id }) => log.ids.peerOf(id) === kept) ?? cards.find(({ id }) => !taken.includes(id));
-  if (card === undefined) throw new UsageError('no free validator node; each operator needs a separate node');
-  if (card.cluster !== log.genesis.cluster)
-    throw new UsageError(`${card.name} belongs to another cluster: ${card.cluster}`);
-  const { id } = log.isCouncil ? readIdentity(keyFolder(options, name)) : openApplicantKey(key);
-  const application = {
-    format: 1,
-    ...(log.isCouncil && { scope: 'council' }),
-    name,
-    operator: id,
-    node: card.name,
-    teller: card.id,
-    boot: card.bootNumber,
-  };
-  writeOutput(file, Buffer.from(`${JSON.stringify(application, null, 1)}\n`));
-  printLine(
-    `Application written to ${file}, with ${escapeControls(card.name)} as your validator. Ask ${log.isCouncil ? 'a seat holder' : 'an operator'} to run: watershed propose "Admit ${name}" --admit ${file}${scopeFlagOf(log)}`,
-  );
-  printLine(`The voters should compare your key's fingerprint: ${fingerprintOf(id)}`);
-  if (needsAccount) printStepsToUndoApplicantAccount();
-  if (!log.isCouncil) return 0;
-  const holder = { subject: log.ids.peerOf(id), validator: log.ids.peerOf(card.id) };
-  warnOfMissingPeerings(log, [changeOf('cluster', { name, value: 1, ...holder })]);
-  return 0;
-}
-
-function openApplicantKey(folder: string): Identity {
-  const isNew = !hasIdentity(folder);
-  const identity = openIdentity(folder);
-  if (isNew) printError(`Created your key in ${folder}. Keep it private: anyone who has it can act as you.`);
-  return identity;
 }

@@ -33,6 +33,9 @@ export function describeRemovals(log: DecisionLog, changes: readonly Change[]): 
     lines.push(
       'too few validators then remain to count votes; first move them with `watershed appoint NODE`, or afterwards run `watershed appoint NODE --recover`',
     );
+  const { seats, threshold } = rulesAfter(log, changes);
+  if (removals.length > 0 && seats.length < rulesAfter(log, []).threshold && !log.isCouncil)
+    lines.push(`the signing threshold falls to ${threshold}, because no more operators remain`);
   return lines.map(escapeControls);
 }
 

@@ -1,5 +1,5 @@
-/** Resolves the arguments of `--remove-node`, which may name nodes that a decision has already removed. */
-import { CHANGES } from '../../core/governance/documents/changes.ts';
+/** Resolves the arguments of `--remove-node` and `--readmit-node`, which may name nodes that a decision has already removed. */
+import { CHANGES, type Change } from '../../core/governance/documents/changes.ts';
 import { effectsAt } from '../../core/governance/rules/effects.ts';
 import type { Effect } from '../../core/governance/rules/rules.ts';
 import { NEVER_US } from '../../core/kernel/time.ts';
@@ -38,6 +38,25 @@ export async function findNodesToRemove(
       );
     return [];
   });
+}
+
+/** Returns the ids of the nodes to readmit. */
+export function findNodesToReadmit(log: DecisionLog, words: readonly string[]): string[] {
+  const removed = effectsAt(log.archive, log.wallUs)
+    .filter(isNodeRemoval)
+    .map(({ change: { subject } }) => ({ id: log.ids.idOf(subject!), name: log.callNode(subject!) }));
+  return words.map((word) => {
+    const node = findNode(removed, word);
+    if (typeof node !== 'string') return node.id;
+    const known = removed.map(({ id, name }) => `${name} (${id})`).join(', ') || 'none';
+    throw new UsageError(escapeControls(`--readmit-node ${word}: name one of the removed nodes: ${known}`));
+  });
+}
+
+export function removedIdsIn({ ids }: DecisionLog, changes: readonly Change[]): string[] {
+  return changes.flatMap(({ what, subject, value }) =>
+    CHANGES[what] === 'node' && value === 0 ? ids.idOf(subject!) : [],
+  );
 }
 
 function isNodeRemoval({ change }: Effect): boolean {

@@ -1,7 +1,8 @@
-/** Explains why a decision that has passed applies late or never. */
+/** Explains why a decision that has passed applies late, never or permanently. */
 import { CHANGES } from '../../core/governance/documents/changes.ts';
 import type { Proposal } from '../../core/governance/documents/documents.ts';
 import { scheduleOf, trackOf } from '../../core/governance/log/chain.ts';
+import { NEVER_US } from '../../core/kernel/time.ts';
 import type { DecisionLog } from '../../live/client/decision-log.ts';
 import { adviseRepeating, findExpiredBy, findMissedEffect } from '../../live/client/expiry.ts';
 import { findDateWarnings, isAhead } from '../../live/client/governance-warnings.ts';
@@ -28,7 +29,10 @@ export function describeTiming({ archive, wallUs }: DatedLog, decision: string):
         ? `not in force until ${formatTime(effect.fromWallUs, wallUs)}`
         : [];
     });
-  return [...new Set(notes)];
+  const isPermanent = chain.effects.some(
+    (one) => one.decision === decision && one.change.isLasting === true && one.untilWallUs === NEVER_US,
+  );
+  return [...new Set(notes), ...(isPermanent ? ['the removal is permanent'] : [])];
 }
 
 /** Returns a warning for each confirmation in an open proposal that can no longer take effect in time. */

@@ -17,9 +17,7 @@ export function printStepsAfterKey(folder: string): void {
   printError('  watershed node start DIR --region REGION --address HOST \\');
   printError('    --found NAME --operators KEY');
   printError('To become an operator of an existing cluster:');
-  printError('  watershed ledger subscribe KEY      (one of its operators runs this)');
   printError(`  watershed apply FILE --name NAME --key ${folder}`);
-  printStepsToUndoApplicantAccount();
 }
 
 export function printStepsAfterApplication(fingerprint: string): void {
@@ -89,22 +87,9 @@ export function describeAdmissionWaits(tracks: readonly Track[]): string | null 
 export function printStepsAfterCharter(tracks: readonly Track[]): void {
   printError('A further operator starts with: watershed cluster key DIR --save-gateway URL');
   if (describeAdmissionWaits(tracks) !== null) return;
-  printError('Once the co-founders are admitted, require two signatures and restore the waits:');
-  printError("  watershed propose 'Two signatures' --threshold 2 \\");
+  printError('Admit the co-founders and restore the waits in one proposal:');
+  printError('  watershed propose Admit --admit FILE --admit FILE \\');
   printError('    --rule membership.endsEarly=no --rule membership.probation=30d');
-}
-
-export function printStepsAfterApplicantAccount(): void {
-  printError("To become an operator, the key's owner runs:");
-  printError('  watershed apply FILE --name NAME --key DIR');
-  printStepsToUndoApplicantAccount();
-}
-
-/** The reversal comes after the proposal, because an applicant needs the account to apply again. */
-export function printStepsToUndoApplicantAccount(): void {
-  printError('An account that was opened only to apply still incurs fees. To cancel them,');
-  printError('an operator reverses its entry after proposing the admission:');
-  printError('  watershed ledger reverse ENTRY      (without ENTRY, it lists the entries)');
 }
 
 export function printStepsAfterVoteToAdmit(): void {

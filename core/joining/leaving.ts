@@ -5,6 +5,7 @@ import type { Node, Step } from '../directory/node.ts';
 import { saveIndexState } from '../directory/persistence.ts';
 import { countRefusal, REFUSAL_UNADMITTED } from '../base/refusals.ts';
 import { reply } from '../base/send.ts';
+import { isAdmin } from '../trust/authority.ts';
 import { OVERLOADED } from '../schema/outcomes.ts';
 import {
   affiliationOf,
@@ -81,7 +82,7 @@ export function onLeaveCommand(step: Step, envelope: Envelope<typeof LEAVE>): vo
 export function onDrainCommand(step: Step, { from }: Envelope): void {
   const { node, now } = step;
   // Accept this command only from the node's owner, because only a restart can undo a drain.
-  if (!node.config.orderedBy.includes(from)) {
+  if (!isAdmin(node.config, from)) {
     countRefusal(node, REFUSAL_UNADMITTED);
     return;
   }

@@ -22,24 +22,53 @@ export function countHosts(node: Node, majority: Majority, hosts: readonly Peer[
   return attendanceOf(set, ({ host, disk }) => hosts.includes(host) && disk === diskOf(node, majority, host));
 }
 
-/** Returns true if these hosts would be a majority if they all ran. A silent host is assumed to still have its disk. */
-export function mayFormMajority(node: Node, majority: Majority, hosts: readonly Peer[]): boolean {
+/**
+ * Returns true if these hosts would be a majority if they all ran, and the hosts in `removed` were removed. A silent host
+ * is assumed to still have its disk.
+ */
+export function mayFormMajority(
+  node: Node,
+  majority: Majority,
+  hosts: readonly Peer[],
+  removed: readonly Peer[] = [],
+): boolean {
   const { set } = majority.current;
   if (set === null) return true;
   const attendance = attendanceOf(
     set,
     ({ host }) => hosts.includes(host) && !hasLostDisk(node, majority, host),
   );
-  return isEnough(node, majority, set, attendance);
+  return isEnough(node, majority, set, attendance, removed);
 }
 
-function isEnough(node: Node, majority: Majority, set: HostSet, { present, absent }: Attendance): boolean {
+function isEnough(
+  node: Node,
+  majority: Majority,
+  set: HostSet,
+  { present, absent }: Attendance,
+  removed: readonly Peer[] = [],
+): boolean {
   if (absent.length === 0) return !set.disks.every(isRetired);
   if (present.length !== absent.length) return present.length > absent.length;
   if (majority.breaksTies) return node.pure.rank(present[0]) < node.pure.rank(absent[0]);
-  // Every earlier majority had more than half of the disks, so it includes a present one. If the absent disks are
-  // lost, they can never confirm anything again, so every later majority includes a present one too.
-  return absent.every((host) => hasLostDisk(node, majority, host));
+  return mayCountAlone(node, majority, { present, absent: absent.filter((host) => !removed.includes(host)) });
+}
+
+/**
+ * Returns true if exactly half of the hosts are a majority without a tie-break: the other half has lost its disks or is
+ * removed (R8.2-13).
+ *
+ * The only majority that shares no disk with this half is the other half, and it needs this same rule. The present disks
+ * are not lost, so it would have to regard every present host as removed. A decision log that shows a removal also shows
+ * all earlier ones, so one present host that was never removed rules that out. Without this condition, a readmitted host
+ * could miss the revocations that the others confirmed while it was out.
+ */
+function mayCountAlone(node: Node, majority: Majority, { present, absent }: Attendance): boolean {
+  const { genesis, decided } = node.config;
+  return (
+    absent.every((host) => hasLostDisk(node, majority, host) || isRemoved(genesis, host)) &&
+    present.some((host) => decided?.removals.has(host) !== true)
+  );
 }
 
 /** Returns true if the set still needs a disk that this host is known not to have. */

@@ -41,7 +41,7 @@ import {
 } from '../schema/admission-documents.ts';
 import { replyAddressShape, type ReplyAddress, replyTo } from '../base/reply-address.ts';
 import { isFullySigned } from '../trust/admission.ts';
-import { isOperatorInOffice } from '../trust/authority.ts';
+import { isAdmin, isOperatorInOffice } from '../trust/authority.ts';
 import { because, type Reason } from '../wording/reason.ts';
 
 /** The state of an applicant while it joins a cluster. */
@@ -214,9 +214,7 @@ export function hasLeft(node: Node): boolean {
 
 export function mayCommand(node: Node, from: Peer): boolean {
   const { config } = node;
-  return (
-    config.orderedBy.includes(from) || (config.obeysOperators === true && isOperatorInOffice(config, from))
-  );
+  return isAdmin(config, from) || (config.obeysOperators === true && isOperatorInOffice(config, from));
 }
 
 const DISK_RETRY_US = SECOND_US;

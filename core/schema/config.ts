@@ -83,7 +83,7 @@ export interface NodeConfig {
   readonly address: string;
   /** The contacts for joining the cluster, in addition to the members remembered on disk (R5.1-1). */
   readonly seeds: readonly Seed[];
-  /** The keys of the node's owner, which may send it orders such as join and leave. */
+  /** The key of the node's owner, and then those of its admins. They may send it orders such as join and leave. */
   readonly orderedBy: readonly Peer[];
   /** True if the operators in office own the node together, as under `watershed live`, and so may send it orders too. */
   readonly obeysOperators?: boolean;

@@ -8,6 +8,22 @@ export function isOperatorInOffice({ genesis }: Pick<NodeConfig, 'genesis'>, key
   return genesis.operators.includes(key);
 }
 
+/** Returns true if the key was an operator, and is out of office now. */
+function isFormerOperator(config: Pick<NodeConfig, 'genesis'>, key: Peer): boolean {
+  return (
+    !isOperatorInOffice(config, key) && termsOf(config.genesis).some((term) => term.operators.includes(key))
+  );
+}
+
+/**
+ * Returns true if the key may give orders to this node. The first such key is the owner's own. Another one loses this
+ * right while it is removed as an operator, because it may be stolen.
+ */
+export function isAdmin(config: Pick<NodeConfig, 'genesis' | 'orderedBy'>, key: Peer): boolean {
+  const { orderedBy } = config;
+  return key === orderedBy[0] || (orderedBy.includes(key) && !isFormerOperator(config, key));
+}
+
 export type Attestors = Pick<NodeConfig, 'genesis' | 'attestors' | 'decided'>;
 
 export function isAttestor(config: Attestors, key: Peer): boolean {
@@ -36,5 +52,5 @@ function hasRole(
   if (isOperatorInOffice(config, key)) return true;
   const named = decided?.get(key);
   if (named !== undefined) return named;
-  return configured.includes(key) && !termsOf(config.genesis).some((term) => term.operators.includes(key));
+  return configured.includes(key) && !isFormerOperator(config, key);
 }

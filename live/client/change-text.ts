@@ -89,7 +89,17 @@ export function formatParameter(name: string, value: number): string {
 }
 
 export function changeOf(what: ChangeName, fields: Partial<Change>): Change {
-  return { what: numberOfChange(what), name: '', value: null, subject: null, validator: null, ...fields };
+  return {
+    what: numberOfChange(what),
+    name: '',
+    value: null,
+    subject: null,
+    validator: null,
+    threshold: null,
+    isLasting: null,
+    losesData: null,
+    ...fields,
+  };
 }
 
 /** The application of a prospective operator. */
@@ -106,6 +116,7 @@ export interface ChangeOptions {
   readonly admit?: readonly Candidate[];
   readonly remove?: readonly string[];
   readonly removeNode?: readonly string[];
+  readonly readmitNode?: readonly string[];
   readonly threshold?: number;
   readonly rule?: readonly string[];
   readonly modelExport?: readonly string[];
@@ -133,6 +144,7 @@ export function readChanges(wanted: ChangeOptions, log: DecisionLog): Change[] {
     ),
     ...(wanted.remove ?? []).map((word) => changeOf('remove-operator', { subject: findOperator(log, word) })),
     ...(wanted.removeNode ?? []).map((id) => changeOf('node', { subject: ids.peerOf(id), value: 0 })),
+    ...(wanted.readmitNode ?? []).map((id) => changeOf('node', { subject: ids.peerOf(id), value: 1 })),
     ...(wanted.threshold === undefined ? [] : [changeOf('threshold', { value: wanted.threshold })]),
     ...(wanted.set ?? []).map(readParameter),
     ...(wanted.rule ?? []).map((text) => {

@@ -1,5 +1,5 @@
 /** The form of a deadline, and the deadlines that follow from a decision log. */
-import { CHANGES, numberOfChange } from '../../core/governance/documents/changes.ts';
+import { CHANGES, isRemoval, numberOfChange } from '../../core/governance/documents/changes.ts';
 import { mayDecide } from '../../core/governance/documents/tracks.ts';
 import type { Proposal } from '../../core/governance/documents/documents.ts';
 import { openDocumentsOf, type Archive } from '../../core/governance/log/archive.ts';
@@ -73,9 +73,11 @@ export function listUnconfirmed(archive: Archive | null, wallUs: number): Expiry
   );
   const missed = new Set(chain.effects.flatMap((one) => findMissedEffect(chain, one)?.height ?? []));
   const lapsed = [...new Map(chain.effects.map((one) => [keyOf(one.change), one])).values()]
-    .filter((one) => isRemoval(one) || missed.has(one.height))
+    .filter((one) => isRemoval(one.change) || missed.has(one.height))
     .filter((one) => one.untilWallUs <= wallUs && wallUs < one.untilWallUs + LAPSED_US)
-    .filter(({ change }) => !inForce.some((one) => isRemoval(one) && keyOf(one.change) === keyOf(change)));
+    .filter(
+      ({ change }) => !inForce.some((one) => isRemoval(one.change) && keyOf(one.change) === keyOf(change)),
+    );
   const track = chain.rules.tracks.find((one) => mayDecide(one, numberOfChange('confirm')));
   const voteUs = track === undefined ? Infinity : track.discussionUs + track.ballotUs + track.timelockUs;
   const [body, scope] = charter.council === null ? ['', ''] : [` of ${charter.scope}`, ' --scope council'];
@@ -142,8 +144,4 @@ function predictPassing(archive: Archive, id: string, proposal: Proposal): numbe
   const ballots = openDocumentsOf(archive, 'ballot').filter((ballot) => ballot.proposal === id);
   if (!isCertainToPass({ ...track, endsEarly: true }, voters, ballots)) return null;
   return Math.max(chain.wallUs, scheduleOf(chain, id, proposal, track).closesWallUs) + track.timelockUs;
-}
-
-function isRemoval({ change: { what, value } }: Effect): boolean {
-  return CHANGES[what] === 'remove-operator' || (CHANGES[what] === 'node' && value === 0);
 }

@@ -5,6 +5,7 @@ import { PASSED, YES } from '../../core/governance/documents/documents.ts';
 import { mayDecide, MEMBERSHIP_TRACK } from '../../core/governance/documents/tracks.ts';
 import { electorateOf, type Rules, type Seat } from '../../core/governance/rules/rules.ts';
 import { lacksMajorityRule } from '../../core/governance/rules/safeguards.ts';
+import { safeThresholdOf } from '../../core/governance/rules/threshold.ts';
 import { countVotes } from '../../core/governance/voting/tally.ts';
 import type { Archive } from '../../core/governance/log/archive.ts';
 import { MINUTE_US } from '../../core/kernel/time.ts';
@@ -13,6 +14,7 @@ import { formatTime } from './times.ts';
 export interface GovernanceWarning {
   readonly code:
     | 'minority-control'
+    | 'minority-signs'
     | 'operator-key-final'
     | 'validator-key-final'
     | 'validator-missing'
@@ -69,7 +71,12 @@ export function findDateWarnings(archive: Archive | null, wallUs: number): Gover
 /** Returns the warnings for a charter's rules. `wallUs` determines which operators are still on probation. */
 export function findRuleWarnings(rules: Rules, wallUs: number): GovernanceWarning[] {
   if (rules.council !== null) return [];
-  return [...checkMajority(rules), ...checkOperatorKeys(rules), ...checkValidators(rules, wallUs)];
+  return [
+    ...checkMajority(rules),
+    ...checkThreshold(rules.seats.length, rules.threshold),
+    ...checkOperatorKeys(rules),
+    ...checkValidators(rules, wallUs),
+  ];
 }
 
 function* checkMajority({ tracks }: Rules): Generator<GovernanceWarning> {
@@ -81,6 +88,16 @@ function* checkMajority({ tracks }: Rules): Generator<GovernanceWarning> {
     code: 'minority-control',
     message: `The charter lets a minority of the operators change who controls the cluster (${names.length === 1 ? 'track' : 'tracks'} ${names.join(', ')}).`,
     remedy: `Require yes votes from more than half of all operators: watershed propose Majority ${rules}`,
+  };
+}
+
+export function* checkThreshold(operators: number, threshold: number): Generator<GovernanceWarning> {
+  const safe = safeThresholdOf(operators);
+  if (threshold >= safe) return;
+  yield {
+    code: 'minority-signs',
+    message: `Any ${threshold === 1 ? 'one' : threshold} of the ${operators} operators can admit nodes and move members' credit without the others.`,
+    remedy: `Require the signatures of a majority: watershed propose Signatures --threshold ${safe}`,
   };
 }
 

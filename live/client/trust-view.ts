@@ -23,13 +23,17 @@ import { GatewayCalls } from './gateway-calls.ts';
 
 const PATIENCE_MS = 3_000;
 
-/** With the ids of nodes in `without`, the report also predicts the effects of their removal. */
+/** With the ids of nodes in `without`, the report also predicts the effects of their removal, if those in `pending` go too. */
 export async function readTrustReport(
   url: string,
   identity: Identity,
   without: readonly string[] = [],
+  pending: readonly string[] = [],
 ): Promise<TrustReport> {
-  const path = without.length === 0 ? '/v1/trust' : `/v1/trust?without=${without.join(',')}`;
+  const path =
+    without.length === 0
+      ? '/v1/trust'
+      : `/v1/trust?without=${without.join(',')}&pending=${pending.join(',')}`;
   const call = { method: 'GET', path, patienceMs: PATIENCE_MS } as const;
   const answer = await new GatewayCalls(identity, [url]).ask(call).catch(rethrowAsCallFailed);
   return JSON.parse(Buffer.from(answer).toString('utf8'));

@@ -8,7 +8,7 @@ import { UPGRADE_ADVICE } from '../net/greeting.ts';
 import { labelOf } from './node-report.ts';
 import { explainOutages } from './outages.ts';
 import { checkReachability, listDown, listOutages, type Probes } from './reachability.ts';
-import { explainRefusal } from './refusal.ts';
+import { adviseRemovedNode, explainRefusal } from './refusal.ts';
 import { stopVerdictOf } from './stop-verdict.ts';
 import { formatEndpoint, type Endpoint } from '../folder/settings-schema.ts';
 import type { NodeSettings } from '../folder/settings.ts';
@@ -59,7 +59,10 @@ export function diagnose(facts: Facts): Problem[] {
   ];
   problems.sort((left, right) => +(left.severity === 'warning') - +(right.severity === 'warning'));
   if (facts.report === null) return problems;
-  return explainRefusal(problems, facts) ?? explainOutages(problems, listOutages(facts), facts.report);
+  return (
+    explainRefusal(problems, facts, facts.report) ??
+    explainOutages(problems, listOutages(facts), facts.report)
+  );
 }
 
 /** Reports the effects of a copied folder: two processes with one key, and API keys that may have been revoked. */
@@ -98,7 +101,7 @@ function* checkMembership(facts: Facts): Generator<Problem> {
     yield error(
       'membership',
       'The operators have removed this node.',
-      'Stop it and erase its folder. Create a node with a new key, and apply again.',
+      `A new node needs a new key. As for this one, ${adviseRemovedNode(report)}.`,
     );
   else if (standing === 'leaving')
     yield warning(
@@ -119,7 +122,7 @@ function* checkMembership(facts: Facts): Generator<Problem> {
     yield error(
       'membership',
       'The other members refuse this node. The operators have probably removed it.',
-      'Ask them to check `watershed decisions`. Stop a removed node and erase its folder. It must apply again with a new key.',
+      `Ask them to check \`watershed decisions\`. If this node was removed, ${adviseRemovedNode(report)}.`,
     );
   else if (readiness?.phase === 'isolated')
     yield describeIsolation(facts, `The node is alone: ${readiness.reason}.`);

@@ -77,7 +77,13 @@ function isEffectOf(group: readonly Outage[], { absent = [] }: Problem): boolean
 
 /** Returns the first step towards a removal that is still to be done. */
 function adviseRemoval(lost: readonly MemberReport[], { service }: NodeReport): string {
-  const { reset = null, beforeVote = null, removed = [], proposals = [] } = service?.removal ?? {};
+  const {
+    reset = null,
+    beforeVote = null,
+    removed = [],
+    proposals = [],
+    irreplaceable = [],
+  } = service?.removal ?? {};
   const ids = idsOf(lost);
   // A step must not give up other nodes, which may only be switched off.
   const applies = (step: RecoveryStep): boolean => step.lost.every((id) => ids.includes(id));
@@ -87,11 +93,14 @@ function adviseRemoval(lost: readonly MemberReport[], { service }: NodeReport): 
       ? beforeVote.advice
       : 'A removal needs a vote, so first deal with the other nodes that are down.';
   const proposal = proposals.find(({ nodes }) => nodes.every((id) => ids.includes(id)));
+  const isLossy = irreplaceable.some((id) => ids.includes(id)) && proposal?.losesData !== true;
+  const removal = isLossy ? 'the removal, which gives up the files that no other host stores' : 'the removal';
+  const flag = isLossy ? ' --lose-data' : '';
   if (proposal !== undefined)
-    return `The operators vote for the removal: watershed vote ${proposal.id.slice(0, 8)} yes`;
+    return `The operators vote for ${removal}: watershed vote ${proposal.id.slice(0, 8)} yes${flag}`;
   // `propose` renews a removal only if it is given the full id.
   const options = lost
     .map(({ name, id }) => `--remove-node ${removed.includes(id) ? id : shellWord(name ?? id)}`)
     .join(' ');
-  return `An operator proposes the removal: watershed propose Remove ${options}`;
+  return `An operator proposes ${removal}: watershed propose Remove ${options}${flag}`;
 }

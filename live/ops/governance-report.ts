@@ -14,6 +14,7 @@ import {
   findDateWarnings,
   findMissingPeerings,
   findRuleWarnings,
+  checkThreshold,
   hasValidator,
   warningWithoutCharter,
   type GovernanceWarning,
@@ -95,7 +96,11 @@ export function openVotesIn(live: LiveNode, archive: Archive | null): OpenVote[]
 export function governanceWarningsOf(live: LiveNode): GovernanceWarning[] {
   const { operators, threshold } = live.driver.node.given.genesis;
   const chain = archiveOf(live)?.chain;
-  if (chain === undefined) return [warningWithoutCharter(operators.length, threshold)];
+  if (chain === undefined)
+    return [
+      warningWithoutCharter(operators.length, threshold),
+      ...checkThreshold(operators.length, threshold),
+    ];
   const rules = rulesAt(chain, chain.effects, Math.max(chain.wallUs, Date.now() * 1_000));
   const warnings = findRuleWarnings(rules, chain.wallUs);
   warnings.push(...checkAppointments(live, chain, rules));

@@ -26,11 +26,22 @@ export interface RemovalSteps {
    * them as members until the next decision.
    */
   readonly removed: readonly string[];
+  /** The ids of the stopped hosts whose removal may lose pods. */
+  readonly irreplaceable: readonly string[];
   /** The open proposals that do nothing but remove nodes. */
-  readonly proposals: readonly { readonly id: string; readonly nodes: readonly string[] }[];
+  readonly proposals: readonly {
+    readonly id: string;
+    readonly nodes: readonly string[];
+    readonly losesData?: boolean;
+  }[];
 }
 
-export function findRemovalSteps(view: ClusterView, log: LogView | null, folder: string): RemovalSteps {
+export function findRemovalSteps(
+  view: ClusterView,
+  log: LogView | null,
+  folder: string,
+  irreplaceable: readonly string[] = [],
+): RemovalSteps {
   const open = log === null ? [] : sortedOpenDocuments(log.archive, 'proposal');
   const removed = log === null ? [] : findActiveEffects(log.archive.chain, view.now.wallUs).removedNodes;
   return {
@@ -40,10 +51,12 @@ export function findRemovalSteps(view: ClusterView, log: LogView | null, folder:
       findGatewayStep(view, folder) ??
       (log === null ? (findCatchUpStep(view) ?? findCharterStep(view, folder)) : findQuorumStep(log, folder)),
     removed: removed.map((peer) => view.node.pure.idOf(peer)),
+    irreplaceable,
     proposals: open.flatMap(([id, { proposal }]) => {
       const { changes } = proposal!;
       if (!changes.every(({ what, value }) => CHANGES[what] === 'node' && value === 0)) return [];
-      return { id, nodes: changes.map(({ subject }) => view.node.pure.idOf(subject!)) };
+      const nodes = changes.map(({ subject }) => view.node.pure.idOf(subject!));
+      return { id, nodes, losesData: changes.some(({ losesData }) => losesData === true) };
     }),
   };
 }

@@ -23,6 +23,7 @@ import { checkCouncil, checkPeerings, checkPodHosts } from './cluster-checks.ts'
 import { SERVICE_PATH, viewCluster, type ClusterView } from './cluster-view.ts';
 import { archiveOf, councilArchiveOf } from './decision-height.ts';
 import { checkRoutes, routeModels, type ModelRoute } from './model-routes.ts';
+import { listIrreplaceableHosts } from '../node/removal-effects.ts';
 import { checkPaths } from './path-checks.ts';
 import { warning, type Problem } from './problem.ts';
 import { reuseRecent } from './recent.ts';
@@ -115,7 +116,7 @@ export class ServiceCheck {
       problems,
       capacity,
       olderHosts: listRefusedMembers(live, HOST_TYPES).sort(),
-      removal: findRemovalSteps(view, log, folder),
+      removal: findRemovalSteps(view, log, folder, listIrreplaceableHosts(live)),
     };
   }
 

@@ -2,6 +2,7 @@
 import type { Parameters } from '../../core/schema/parameters.ts';
 import { drawApiKeys } from './economy/api-keys.ts';
 import { drawVouchers } from './economy/vouchers.ts';
+import { drawKeyHostRemoval, withProposalTerms } from './governance/removals.ts';
 import { withCloseVotes } from './governance/close-votes.ts';
 import { drawAbsence } from './membership/absences.ts';
 import { drawConsensusFaults } from './governance/consensus-faults.ts';
@@ -181,7 +182,11 @@ export function addGovernance(
     // Further faults in the same count would upset the sequence of rounds that the interruption needs.
     if (!isInterrupted) schedule.add({ faults: drawConsensusFaults(scenario, deciding, window) });
   }
-  return Object.keys(deciding).length === 0 ? {} : { deciding, ...reviewed };
+  const removal = drawKeyHostRemoval(scenario, window, deciding);
+  if (removal !== null && schedule.add(removal)) Object.assign(deciding, removal.deciding);
+  return Object.keys(deciding).length === 0
+    ? {}
+    : { deciding: withProposalTerms(scenario, deciding), ...reviewed };
 }
 
 /** Empties the agenda of each cluster that votes, except for the proposals that other features need. */

@@ -98,19 +98,11 @@ describeLong("a cooperative's first 400 days @browser @ollama", function () {
     await year.step('tariff');
     year.open('Add operators');
     await year.step('charter');
-    for (const name of ['BO', 'CY']) {
-      set(name, (await year.step('cluster key')).out);
-      await year.step('export');
-    }
-    for (const name of ['BO_ENTRY', 'CY_ENTRY'])
-      set(name, /ledger reverse (\w+)/.exec((await year.step('subscribe')).out)![1]!);
-    await year.step('apply', 'apply', 'reverse', 'reverse');
+    await year.step('cluster key', 'export', 'apply', 'cluster key', 'export', 'apply');
     cpSync(year.machines.path('Bo', 'bo.json'), year.machines.path('Ann', 'bo.json'));
     cpSync(year.machines.path('Cy', 'cy.json'), year.machines.path('Ann', 'cy.json'));
     await year.step('propose', 'vote');
     await year.until('decisions', /passed +Admit Bo and Cy/);
-    await year.step('--threshold 2', 'vote', 'vote');
-    await year.until('decisions', /passed +Two signatures/);
     await year.step('renewal', 'renewal');
     await year.until('node status', /No problems/);
     year.open('Publish a model');

@@ -170,31 +170,18 @@ describe("the operator's guide @ollama", function () {
     const waivers = /--rule .*/.exec(guide.remaining[0]!.line)![0];
     expect(hint).to.contain('watershed cluster sign --approve charter').and.contain(waivers);
     expect((await step('--approve charter')).output).to.match(/charter is in force[^]*watershed cluster key/);
-    const keys: Variables = {};
-    for (const name of ['BO', 'CY']) {
-      keys[name] = await printed('cluster key');
-      await step('export');
-    }
-    const entries: Variables = {};
-    for (const name of ['BO', 'CY']) {
-      const { output } = await step('ledger subscribe', keys);
-      expect(output).to.contain('watershed apply');
-      entries[`${name}_ENTRY`] = /ledger reverse (\w+)/.exec(output)![1]!;
-    }
     for (const name of ['Bo', 'Cy']) {
       const file = `${name.toLowerCase()}.json`;
+      await steps('cluster key', 'export');
       expect(await printed(`apply ${file}`)).to.contain('propose');
       cpSync(machines.path(name, file), machines.path('Ann', file));
     }
-    for (const name of Object.keys(entries)) await step(name, entries);
     const fingerprint = fingerprintOf(readIdentity(machines.path('Bo', 'my-key')).id);
     expect(await printed('propose'))
       .to.contain(`key of Bo: ${fingerprint}`)
       .and.contain('watershed vote');
     expect((await step('vote')).output).to.contain('watershed decisions');
     await until(take('decisions'), /passed +Admit Bo and Cy/);
-    await steps('--threshold 2', 'vote', 'vote');
-    await until(take('decisions'), /passed +Two signatures/);
     const renewals = [take('renewal'), take('renewal')];
     const status = take('node status');
     await until(status, /note: New partners refuse to peer/);
@@ -373,7 +360,7 @@ describe("the operator's guide @ollama", function () {
     await steps('propose', 'vote', 'vote');
     await until(take('decisions'), /passed +Remove Cy/);
     await steps('renewal', 'renewal');
-    await step('--confirm', { NUMBER: '3' });
+    await step('--confirm', { NUMBER: '2' });
     await steps('vote', 'vote');
     await steps('--remove-node', 'vote', 'vote');
     await until(take('decisions'), /passed +Remove berlin/);

@@ -1,4 +1,17 @@
-import { integer, optional, peer, record, text, upTo, type Of, inJsonAs } from '../../kernel/shape.ts';
+import {
+  flag,
+  inJsonAs,
+  integer,
+  optional,
+  peer,
+  record,
+  sinceVersion,
+  text,
+  upTo,
+  type Of,
+  type Shape,
+  type WithOptional,
+} from '../../kernel/shape.ts';
 
 /** The kinds of change that a proposal can make. Indices are stored, so never reorder or reuse them. */
 export const CHANGES = [
@@ -60,14 +73,29 @@ export const CHANGES = [
 ] as const;
 export type ChangeName = (typeof CHANGES)[number];
 
-export const changeShape = record({
+const changeFields = record({
   what: upTo(CHANGES.length - 1),
   name: text(256),
   value: optional(integer),
   subject: optional(peer),
   validator: inJsonAs('teller', optional(peer)),
+  /** For an admission: the signing threshold from then on, or MAJORITY_THRESHOLD. See rules/threshold.ts. */
+  threshold: sinceVersion(2, integer),
+  /** For a removal on a temporary track: it is permanent if its votes would also confirm it. See log/permanence.ts. */
+  isLasting: sinceVersion(2, flag),
+  /** For a node's removal: the operators give up the pods that only this node stores. It informs the voters. */
+  losesData: sinceVersion(2, flag),
 });
-export type Change = Readonly<Of<typeof changeShape>>;
+export type Change = WithOptional<Of<typeof changeFields>, 'threshold' | 'isLasting' | 'losesData'>;
+export const changeShape = changeFields as Shape<Change>;
+
+/** Raises the threshold to a majority if there are at least three operators. */
+export const MAJORITY_THRESHOLD = 0;
+
+/** Returns true if the change removes an operator or a node. */
+export function isRemoval({ what, value }: Change): boolean {
+  return CHANGES[what] === 'remove-operator' || (CHANGES[what] === 'node' && value === 0);
+}
 
 export function numberOfChange(name: ChangeName): number {
   return CHANGES.indexOf(name);

@@ -5,7 +5,9 @@ import type { Genesis } from '../../schema/admission-documents.ts';
 import { genesisHash } from '../../trust/genesis.ts';
 import { countSigners } from '../../trust/signatures.ts';
 import { findChangeError } from './change-validation.ts';
-import { CHANGES } from '../documents/changes.ts';
+import { wouldBeConfirmed } from './permanence.ts';
+import { withThreshold } from '../rules/threshold.ts';
+import { CHANGES, isRemoval, type Change } from '../documents/changes.ts';
 import {
   EXTENDED,
   PASSED,
@@ -137,10 +139,7 @@ export function extendChain(pure: Pure, chain: Chain, { entry }: Decision): Chai
   const returns = isElection(proposal)
     ? readElection(chain, proposal, polls, findConflicting(entry, operators))
     : chain.returns;
-  const decided = withRules({
-    ...next,
-    ...decide(pure, { ...chain, returns }, head, height, wallUs, proposal),
-  });
+  const decided = withRules({ ...next, ...decide(pure, { ...chain, returns }, head, entry, proposal) });
   const enacted = enact(decided);
   return enacted === null ? decided : withRules({ ...decided, ...enacted });
 }
@@ -149,10 +148,10 @@ function decide(
   pure: Pure,
   chain: Chain,
   decision: string,
-  height: number,
-  wallUs: number,
+  entry: Entry,
   proposal: Proposal,
 ): Partial<Pick<Chain, 'effects' | 'returns' | 'rfcs'>> {
+  const { height, wallUs } = entry;
   if (isDeclaration(chain, proposal)) return { rfcs: declare(chain, proposal, wallUs) };
   const { rules } = chain;
   const track = trackOf(chain, proposal)!;
@@ -171,9 +170,11 @@ function decide(
       ? { ...one, untilWallUs: NEVER_US }
       : one,
   );
+  const isPermanent = (change: Change): boolean =>
+    change.isLasting === true && isRemoval(change) && wouldBeConfirmed(chain, entry, changes, track);
   const made = changes.flatMap((change) => {
     // A tariff lasts until the next one, because usage would suddenly become free if it expired.
-    const isLasting = CHANGES[change.what] === 'tariff';
+    const isLasting = CHANGES[change.what] === 'tariff' || isPermanent(change);
     const effect = { ...terms, change, untilWallUs: isLasting ? NEVER_US : untilWallUs };
     // Registering a cluster needs no timelock. A protocol change takes effect through `enact` instead.
     if (CHANGES[change.what] === 'cluster') return [{ ...effect, fromWallUs: wallUs }];
@@ -184,7 +185,7 @@ function decide(
   const recalls = made.filter(({ change }) => CHANGES[change.what] === 'recall');
   if (recalls.length > 0 && !isOfCouncil(chain.charter)) return recall(pure, chain, recalls);
   const rfcs = signOff(chain, nameOf(pure, 'proposal', proposal), changes, terms, wallUs, timelockUs);
-  return { effects: sortEffects([...kept, ...made]), rfcs };
+  return { effects: withThreshold(chain, sortEffects([...kept, ...made]), made), rfcs };
 }
 
 type Terms = Omit<Effect, 'change' | 'untilWallUs'>;

@@ -1,6 +1,6 @@
 import { NOBODY } from '../../kernel/peers.ts';
 import { PARAMETERS, type ParameterName } from '../../schema/parameters.ts';
-import { CHANGES, type Change, type ChangeName } from '../documents/changes.ts';
+import { CHANGES, numberOfChange, type Change, type ChangeName } from '../documents/changes.ts';
 import { releaseOf } from '../councils/model-reviews.ts';
 import { clusterOf } from '../councils/rfcs.ts';
 import { keyOf, type Effect, type Rules } from '../rules/rules.ts';
@@ -20,6 +20,8 @@ import { NEVER_US } from '../../kernel/time.ts';
 export function findChangeError(change: Change, track: Track, rules: Rules): Reason | null {
   const name = CHANGES[change.what];
   if (!mayDecide(track, change.what)) return because('wrong-track', track.name, name);
+  if ((change.threshold ?? null) !== null && !mayDecide(track, numberOfChange('threshold')))
+    return because('wrong-track', track.name, 'threshold');
   return ERRORS[name](change, rules, track.name);
 }
 

@@ -2,7 +2,13 @@
 import { recordsOf, subscriptionOf } from '../../../core/economy/ledger/accounts.ts';
 import type { Peer } from '../../../core/kernel/peers.ts';
 import type { Node } from '../../../core/node/node-state.ts';
-import { isAttestor, isAuditor, isOperatorInOffice, isPublisher } from '../../../core/trust/authority.ts';
+import {
+  isAdmin,
+  isAttestor,
+  isAuditor,
+  isOperatorInOffice,
+  isPublisher,
+} from '../../../core/trust/authority.ts';
 import { isRemoved } from '../../../core/trust/genesis.ts';
 import { findLockError } from '../../../core/economy/ledger/restrictions.ts';
 
@@ -15,7 +21,7 @@ import { findLockError } from '../../../core/economy/ledger/restrictions.ts';
  * - `publisher`: may publish models.
  * - `attestor`: may change trust levels.
  * - `auditor`: may sign audits of nodes.
- * - `admin`: this node's owner has listed the key under `admins` in node.yaml.
+ * - `admin`: this node's owner has listed the key under `admins` in node.yaml, and it is no removed operator's.
  * - `member`, `bridge`: a node of this cluster, or a bridge of a peered cluster, on the peer port.
  * - `tester`: a conformance tester that has joined this node, on the peer port.
  */
@@ -46,6 +52,6 @@ export function rolesOf(node: Node, peer: Peer): Role[] {
   if (isPublisher(node.config, peer)) roles.push('publisher');
   if (isAttestor(node.config, peer)) roles.push('attestor');
   if (isAuditor(node.config, peer)) roles.push('auditor');
-  if (node.config.orderedBy.includes(peer)) roles.push('admin');
+  if (isAdmin(node.config, peer)) roles.push('admin');
   return roles;
 }

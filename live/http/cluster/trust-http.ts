@@ -1,10 +1,10 @@
 /** `GET /v1/trust`: what a node knows about the trust levels in its cluster, for operators, attestors and auditors. */
-import type { Express } from 'express';
+import type { Express, Request } from 'express';
 import { trustAt } from '../../../core/directory/trust-reports.ts';
 import type { Peer } from '../../../core/kernel/peers.ts';
 import { rulingShape } from '../../../core/rulings/ruling.ts';
 import { attestationShape } from '../../../core/schema/manifest.ts';
-import { isAttestor, isAuditor, isPublisher } from '../../../core/trust/authority.ts';
+import { isAttestor, isAuditor, isOperatorInOffice, isPublisher } from '../../../core/trust/authority.ts';
 import { toJson } from '../../base/json-shape.ts';
 import type { LiveNode } from '../../node/live-node.ts';
 import type { Authenticator } from '../access/authenticator.ts';
@@ -41,7 +41,7 @@ export interface TrustReport {
   readonly attestors: readonly string[];
   readonly publishers: readonly string[];
   readonly nodes: readonly NodeTrustReport[];
-  /** The effects of removing the nodes in `?without=ID,ID`. Absent without that parameter. */
+  /** For operators: the effects of removing the nodes in `?without=ID,ID`, if those in `&pending=ID,ID` go too. */
   readonly removal?: RemovalEffects;
   /** The clusters with which this cluster has a peering. */
   readonly peered: readonly string[];
@@ -59,8 +59,10 @@ export function routeTrust(app: Express, live: LiveNode, authenticator: Authenti
     const visit = authenticator.admitPerson(request, response);
     if (visit === null) return;
     const { config } = live.driver.node;
-    if (isAttestor(config, visit.person) || isAuditor(config, visit.person))
-      response.json({ ...describeTrust(live), removal: describeRemoval(live, request.query['without']) });
+    if (isOperatorInOffice(config, visit.person))
+      response.json({ ...describeTrust(live), removal: describeRemoval(live, request.query) });
+    else if (isAttestor(config, visit.person) || isAuditor(config, visit.person))
+      response.json(describeTrust(live));
     else
       sendError(
         response,
@@ -71,10 +73,10 @@ export function routeTrust(app: Express, live: LiveNode, authenticator: Authenti
   });
 }
 
-function describeRemoval(live: LiveNode, without: unknown): RemovalEffects | undefined {
-  if (typeof without !== 'string') return undefined;
-  const removed = without.split(',').flatMap((id) => live.ids.find(id) ?? []);
-  return predictRemoval(live, removed);
+function describeRemoval(live: LiveNode, { without, pending }: Request['query']): RemovalEffects | undefined {
+  const peersIn = (text: unknown): Peer[] =>
+    typeof text === 'string' ? text.split(',').flatMap((id) => live.ids.find(id) ?? []) : [];
+  return without === undefined ? undefined : predictRemoval(live, peersIn(without), peersIn(pending));
 }
 
 function describeTrust(live: LiveNode): TrustReport {

@@ -31,6 +31,8 @@ export const STREAM_KEYS = {
   lostRecords: 627,
   podAbsences: 631,
   hostRemovals: 632,
+  keyHostRemovals: 8213,
+  proposalTerms: 8214,
   sanctions: 633,
   blockedHandovers: 636,
   deciding: 602,

@@ -148,6 +148,26 @@ export function recount(entry: Entry, question: Question, isElection: boolean): 
   return { ...now, outcome: outcome === PASSED && isStopped ? REJECTED : outcome };
 }
 
+/**
+ * Returns true if an entry's ballots would pass a confirmation among the remaining voters (R8.2-13). If the entry's own
+ * vote could end early, it must pass however the others would have voted.
+ */
+export function wouldConfirm(
+  entry: Entry,
+  { voters, track }: Pick<Question, 'voters' | 'track'>,
+  confirmation: Pick<Question, 'voters' | 'track'>,
+): boolean {
+  const received = countedIn(entry, entry.polls, voters);
+  const isSafeAmong = (among: readonly Peer[], rules: Track): boolean => {
+    const { yes } = count(among, { ...received, delegations: new Set() }, false);
+    const shares = [rules.quorumPpm, rules.yesPpm, rules.passPpm, rules.passUnheardPpm];
+    return yes > 0 && shares.every((ppm) => yes * MILLION >= ppm * among.length);
+  };
+  if (track.endsEarly && isSafeAmong(voters, track))
+    return isSafeAmong(confirmation.voters, confirmation.track);
+  return outcomeOf(confirmation.track, count(confirmation.voters, received, false)) === PASSED;
+}
+
 /** Returns an election's rankings with their numbers of votes. */
 export function papersOf(entry: Entry, voters: readonly Peer[]): Contest['papers'] {
   return [...weigh(voters, countedIn(entry, entry.polls, voters))].map(([choice, votes]) => ({

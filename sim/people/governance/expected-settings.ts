@@ -1,6 +1,11 @@
 import type { Chain } from '../../../core/governance/log/chain.ts';
-import { numberOfChange, type Change, type ChangeName } from '../../../core/governance/documents/changes.ts';
-import { PASSED } from '../../../core/governance/documents/documents.ts';
+import {
+  MAJORITY_THRESHOLD,
+  numberOfChange,
+  type Change,
+  type ChangeName,
+} from '../../../core/governance/documents/changes.ts';
+import { PASSED, type Entry } from '../../../core/governance/documents/documents.ts';
 import type { Governance } from '../../../core/governance/state.ts';
 import type { Track } from '../../../core/governance/documents/tracks.ts';
 import { WALL_EPOCH_US } from '../../base/clocks.ts';
@@ -8,6 +13,8 @@ import { MAX_OPERATORS } from '../../../core/schema/admission-documents.ts';
 import type { ResolvedScenario } from '../../scenario/resolved.ts';
 import type { Machine } from '../../world/machine.ts';
 import type { Scope } from './scopes.ts';
+import type { Ids, Peer } from '../../../core/kernel/peers.ts';
+import { wouldConfirm } from '../../invariants/governance/recount.ts';
 import { NEVER_US } from '../../../core/kernel/time.ts';
 
 export interface Effect {
@@ -147,9 +154,9 @@ export abstract class DecidedSettings {
     return this.scopes.length > 0 && this.isOff(subject.spec.cluster, NODE, pure.idOf(self), nowUs);
   }
 
-  /** Returns true if a node's own log bans it. */
-  knowsOfRemoval(machine: Machine, nowUs: number): boolean {
-    const { pure, self } = machine.node;
+  /** Returns true if a node's own log bans the subject, which by default is the node itself. */
+  knowsOfRemoval(machine: Machine, nowUs: number, subject = machine): boolean {
+    const { pure, self } = subject.node;
     return this.isOff(machine.spec.cluster, NODE, pure.idOf(self), nowUs, [machine]);
   }
 
@@ -225,7 +232,7 @@ export abstract class DecidedSettings {
     if (reading === undefined) {
       const { region, operators } = this.scenario.clusters.find(({ name }) => name === spec.cluster)!;
       const about = { tracks: scope.governance.tracks, region, threshold: operators?.threshold ?? 1 };
-      reading = readChain(held, about, (peer) => machine.node.pure.idOf(peer));
+      reading = readChain(held, about, machine.node.pure);
       this.readings.set(key, reading);
     }
     known.set(chain, reading);
@@ -259,11 +266,8 @@ interface LogContext {
 }
 
 /** Interprets a decision log. The resulting effects are ordered by start time. */
-function readChain(
-  archive: DecisionLog,
-  { tracks, region, threshold }: LogContext,
-  idOf: (peer: number) => string,
-): LogView {
+function readChain(archive: DecisionLog, { tracks, region, threshold }: LogContext, ids: Ids): LogView {
+  const idOf = (peer: Peer): string => ids.idOf(peer);
   const isCouncil = archive.charter.scope.startsWith('council ');
   let effects: Effect[] = [];
   const founders = archive.charter.validators.map(({ operator, validator }, at): Seat => ({
@@ -278,7 +282,8 @@ function readChain(
   const datesUs = [0];
   // An entry follows the rules in force at the previous entry's timestamp.
   let lastWallUs = archive.charter.wallUs;
-  archive.decisions.forEach(({ entry: { proposal, count, wallUs, appointments } }, i) => {
+  archive.decisions.forEach(({ entry }, i) => {
+    const { proposal, count, wallUs, appointments } = entry;
     const judgedUs = lastWallUs;
     lastWallUs = wallUs;
     datesUs.push(judgedUs);
@@ -303,7 +308,11 @@ function readChain(
       votesFromWallUs: wallUs + timelockUs + probationUs,
     };
     for (const change of proposal.changes) effects = endTrial(effects, change, wallUs);
-    for (const { what, name, value, subject, validator } of proposal.changes) {
+    const rules = tracks.map((one) => trackAt(one, effects, judgedUs));
+    const electorate = voters[i + 1].map(({ whom }) => ids.peerOf(whom));
+    let raisesThreshold = false;
+    for (const change of proposal.changes) {
+      const { what, name, value, subject, validator } = change;
       const whom = subject === null ? '' : idOf(subject);
       const isCounting = ({ whom: one, validator: own }: Seat): boolean =>
         (appointed.get(one) ?? own) === idOf(validator!);
@@ -333,11 +342,20 @@ function readChain(
         effects.push({ ...terms, what: MODEL, name: version, value });
       } else {
         const one = { ...terms, what, name, value, whom };
+        if (change.isLasting === true && isConfirmedAtOnce(entry, rules, electorate))
+          one.untilWallUs = Infinity;
+        raisesThreshold ||= what === ADMIT && change.threshold === MAJORITY_THRESHOLD;
         effects.push(validator === null ? one : { ...one, validator: idOf(validator) });
       }
     }
     // The sort is stable, so simultaneous effects stay in log order.
     effects.sort((left, right) => left.fromWallUs - right.fromWallUs);
+    if (!raisesThreshold) return;
+    const { length } = seatsAt(founders, effects, terms.fromWallUs);
+    const value = Math.ceil((length + 1) / 2);
+    if (length < 3 || value <= (findThreshold(effects, terms.fromWallUs) ?? threshold)) return;
+    const place = effects.findLastIndex((one) => one.height === terms.height) + 1;
+    effects.splice(place, 0, { ...terms, what: THRESHOLD, name: '', value });
   });
   voters.push(votersAmong(seatsAt(founders, effects, lastWallUs), appointed, lastWallUs));
   datesUs.push(lastWallUs);
@@ -351,7 +369,7 @@ function readChain(
     },
     termAt(wallUs) {
       const operators = seatsAt(founders, effects, wallUs).map(({ whom }) => whom);
-      const decided = effects.findLast((one) => one.what === THRESHOLD && isOn(one, wallUs))?.value;
+      const decided = findThreshold(effects, wallUs);
       const dates = effects
         .filter(({ what }) => [ADMIT, REMOVE, THRESHOLD].includes(what))
         .flatMap((one) => [one.fromWallUs, one.untilWallUs]);
@@ -359,6 +377,22 @@ function readChain(
       return { operators, threshold: Math.min(decided ?? threshold, operators.length), sinceWallUs };
     },
   };
+}
+
+function findThreshold(effects: readonly Effect[], wallUs: number): number | null {
+  return effects.findLast((one) => one.what === THRESHOLD && isOn(one, wallUs))?.value ?? null;
+}
+
+/** Returns true if the voters whom an entry does not remove would have confirmed it on some track. */
+function isConfirmedAtOnce(entry: Entry, tracks: readonly Track[], voters: readonly Peer[]): boolean {
+  const { changes, track: name } = entry.proposal!;
+  const vote = { voters, track: tracks.find((one) => one.name === name)! };
+  const remaining = voters.filter(
+    (one) => !changes.some(({ what, subject }) => what === REMOVE && subject === one),
+  );
+  return tracks.some(
+    (track) => track.decides.includes(CONFIRM) && wouldConfirm(entry, vote, { voters: remaining, track }),
+  );
 }
 
 /** Returns the unconfirmed decision that keeps an operator out at `wallUs`. A proposal may repeat it by its height. */

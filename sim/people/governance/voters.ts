@@ -1,4 +1,9 @@
-import { numberOfChange, type Change } from '../../../core/governance/documents/changes.ts';
+import {
+  isRemoval,
+  MAJORITY_THRESHOLD,
+  numberOfChange,
+  type Change,
+} from '../../../core/governance/documents/changes.ts';
 import { CLUSTER, type Proposal } from '../../../core/governance/documents/documents.ts';
 import { nameOf } from '../../../core/governance/documents/hashes.ts';
 import type { Envelope } from '../../../core/kernel/envelope.ts';
@@ -244,7 +249,13 @@ export class Voters implements Population {
     const isReady = changes.every((change) => change !== null);
     const isFounded = scope.cluster !== null || voter.read.chain !== null;
     // Retry later if a decision that the proposal depends on has not been seen yet.
-    if (isReady && isFounded) this.bringProposal(voter, planned, changes, Infinity);
+    if (isReady && isFounded)
+      this.bringProposal(
+        voter,
+        planned,
+        changes.map((change) => withTerms(planned, change)),
+        Infinity,
+      );
     else this.schedule(voter, world.nowUs + scope.governance.lookUs, task);
   }
 
@@ -335,4 +346,10 @@ export class Voters implements Population {
       this.bringProposal(voter, { name: NOTHING_NEW, track: track.name }, [change], world.nowUs + everyUs);
     this.schedule(voter, world.nowUs + everyUs, SPAM);
   }
+}
+
+function withTerms({ isPermanent, majoritySigns }: ResolvedProposal, change: Change): Change {
+  if (isPermanent === true && isRemoval(change)) return { ...change, isLasting: true };
+  const isAdmission = change.what === numberOfChange('admit-operator');
+  return majoritySigns === true && isAdmission ? { ...change, threshold: MAJORITY_THRESHOLD } : change;
 }

@@ -142,7 +142,13 @@ const proposalSchema = mapField('A proposal and the time of its submission.', {
     REGION,
     'a node, e.g. france/compute-1',
   ).optional(),
+  majoritySigns: flagField(
+    'With `admit`: raises the threshold to a majority if there are then three operators or more.',
+  ).optional(),
   remove: operatorField('Removes an operator.').optional(),
+  permanent: flagField(
+    'Keeps the removal of an operator or node from lapsing, if its votes would also confirm it.',
+  ).optional(),
   exports: switches('Allows (true) or blocks (false) the export of each model.', MODEL).optional(),
   peerings: switches('Resumes (true) or suspends (false) the peering with each cluster.', NAME).optional(),
   models: switches('Allows or blocks model versions, e.g. lifeos/summary-v1@2.', VERSION).optional(),

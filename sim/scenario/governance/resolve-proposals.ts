@@ -59,6 +59,8 @@ export function resolveProposals(items: readonly Item[], stage: ProposalScope): 
         position: proposal.position ?? ([0, 0] as const),
         wantedBy: whoOf(wantedBy, 'for'),
         unwantedBy: whoOf(against, 'against'),
+        ...(proposal.majoritySigns === true ? { majoritySigns: true as const } : {}),
+        ...(proposal.permanent === true ? { isPermanent: true as const } : {}),
         ...(proposal.every === undefined ? {} : { everyUs: proposal.every }),
         ...(proposal.when === undefined ? {} : { when: readTrigger(proposal.when) }),
       };

@@ -88,6 +88,9 @@ export interface ResolvedProposal {
   /** Operators who support or oppose the proposal regardless of its appeal. */
   readonly wantedBy: readonly number[];
   readonly unwantedBy: readonly number[];
+  /** Set if its admission raises the threshold, or its removals may be permanent on a temporary track (R8.2-13). */
+  readonly majoritySigns?: true;
+  readonly isPermanent?: true;
   /** In aggregate mode, the interval at which the proposal recurs, and the condition for submitting it. */
   readonly everyUs?: number;
   readonly when?: ResolvedTrigger;

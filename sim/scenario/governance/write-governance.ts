@@ -121,6 +121,8 @@ export function writeProposal(proposal: ResolvedProposal): Written {
   }
   return {
     ...written,
+    ...(proposal.majoritySigns === true ? { majoritySigns: true } : {}),
+    ...(proposal.isPermanent === true ? { permanent: true } : {}),
     appeal,
     position: [...position],
     ...(wantedBy.length === 0 ? {} : { for: [...wantedBy] }),

@@ -2,13 +2,13 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect } from 'chai';
 import { SAFEGUARDED_TRACKS } from '../../../core/governance/rules/safeguards.ts';
-import { LiveIds, readIdentity } from '../../../live/base/identity.ts';
+import { LiveIds } from '../../../live/base/identity.ts';
 import { DecisionLog } from '../../../live/client/decision-log.ts';
 import { statusOf } from '../../../live/host/status.ts';
 import { itLong } from '../../support/long.ts';
 import { approve, cli, eventually, Hosts, must, peer, type Cluster, type Host } from '../hosts.ts';
 
-describe('a founder who has added two operators and raised the threshold', function () {
+describe('a founder who has added two operators', function () {
   this.timeout(240_000);
   const RENEW = 'watershed cluster sign --approve renewal';
   const hosts = new Hosts();
@@ -59,18 +59,15 @@ describe('a founder who has added two operators and raised the threshold', funct
       ['Cy', cy, 'berlin'],
     ] as const) {
       const file = join(hosts.root, `${name}.json`);
-      await run(ann, 'ledger', 'subscribe', readIdentity(key).id);
       await run(key, 'apply', file, '--name', name, '--validator', validator);
       admissions.push('--admit', file);
     }
-    await decide('Admit', admissions, [ann]);
-    expect(await findNote(paris), "the founder's signature still meets the threshold").to.equal(undefined);
     const restored = ['--rule', 'membership.endsEarly=no', '--rule', 'membership.probation=30d'];
-    await decide('Restore', ['--threshold', '2', ...restored], [ann, bo]);
+    await decide('Admit', [...admissions, ...restored], [ann]);
     france = { ...france, keys: [bo, cy], threshold: 2 };
   });
 
-  itLong('admits a node before the renewal, but only with two signatures', async () => {
+  it('R8.2-13: admits a node before the renewal, but only with two signatures', async () => {
     const nice = await hosts.init('nice', 'index');
     await must('node', 'join', nice.folder, (await must('cluster', 'invite', paris.folder)).out);
     const { output } = await run(ann, 'cluster', 'sign', '--approve', nice.fingerprint);

@@ -36,21 +36,38 @@ describe('a cluster whose operator has removed a pod host', function () {
     await must('charter', charter, '--validator', 'gate', ...operator);
     await must('charter', charter, '--sign', ...operator);
     const { id } = readIdentity(doomed.folder);
-    const expectWarnings = ({ output }: Ran): void =>
-      void expect(output, output)
-        .to.match(/removing france\/doomed leaves the key hosts without a majority.*node reset-majority/)
-        .and.to.contain('leaves no pod host in eu/de')
-        .and.to.contain('may lose the contents of 1 pod')
-        .and.to.match(/first admit another host.*node leave/);
-    // Repeating a proposal signs nothing new, but repeats the warnings.
-    await eventually('the warnings', async () =>
-      expectWarnings(await must('propose', 'Removal', '--remove-node', id, ...operator)),
+    // The lower id breaks ties between pod hosts, so only its removal costs their majority.
+    const breaksTies = id < readIdentity(gate.folder).id;
+    const expectWarnings = ({ output }: Ran): void => {
+      expect(output, output)
+        .to.contain('leaves no pod host in eu/de')
+        .and.contain('may lose the contents of 1 pod that')
+        .and.not.contain('key hosts');
+      expect(/pod hosts without a majority, so sharing.* stop/.test(output), output).to.equal(breaksTies);
+    };
+    const removal = ['propose', 'Removal', '--remove-node', id, '--yes', ...operator];
+    await eventually('the refusal', async () => {
+      const refused = await cli(...removal);
+      expectWarnings(refused);
+      expect(refused.output).to.match(/Nothing was signed.*node leave.*--lose-data/);
+      expect(refused.code).to.equal(1);
+    });
+    expect((await must('decisions', ...operator)).output).not.to.contain('Removal');
+    const proposed = await must(...removal, '--lose-data');
+    expectWarnings(proposed);
+    expect(proposed.output).to.contain('are given up').and.contain('the removal is permanent if');
+    const { output: voted } = await eventually('voting', () =>
+      must('vote', 'Removal', 'yes', '--yes', ...operator),
     );
-    const { output: voted } = await eventually('voting', () => must('vote', 'Removal', 'yes', ...operator));
     expect(voted).to.contain('leaves no pod host in eu/de');
     await eventually('the decision', async () =>
-      /passed +Removal/.test((await must('decisions', ...operator)).output),
+      /passed +Removal.*the removal is permanent/.test((await must('decisions', ...operator)).output),
     );
+    await eventually('the status of the removed host', async () => {
+      const { output } = await cli('node', 'status', doomed.folder);
+      expect(output).to.contain('keep its folder').and.not.contain('erase');
+    });
+    await must('propose', 'Confirm', '--confirm', '1', '--yes', ...operator);
     // The certificate is qualified only if the host does not confirm the deletion.
     await doomed.stop();
     const { output: printed } = await eventually('the deletion', () =>
@@ -65,9 +82,11 @@ describe('a cluster whose operator has removed a pod host', function () {
 
     await eventually('the predicted effects', async () => {
       const { problems, notes } = await statusOf(gate.folder);
-      expect(JSON.stringify(problems)).to.contain('The key hosts have no majority');
+      expect(JSON.stringify(problems)).not.to.match(/key hosts|unconfirmed decision/);
+      expect(JSON.stringify(problems).includes('The pod hosts have no majority')).to.equal(breaksTies);
       expect(notes.find(({ code }) => code === 'no-eligible-host')?.message).to.contain('1 pod');
     });
+    await eventually('another API key', () => must('key', 'create', 'phone', ...owner));
     await eventually('the explanation of the lost pod', async () => {
       const { code, output } = await cli('pod', 'read', 'letters', ...owner);
       expect(output).to.contain('no pod host has contents of letters').and.to.contain('Write it again');

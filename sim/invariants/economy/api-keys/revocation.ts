@@ -4,6 +4,7 @@ import type { World } from '../../../world/world.ts';
 import { withinModel } from '../../fault-model/limits.ts';
 import { Guarantee } from '../../support/invariant.ts';
 import { mustBeVoid } from '../../fault-model/salvages.ts';
+import { RemovalWatch } from './removals.ts';
 import { findKnownRevocation } from '../support/standing.ts';
 
 /** The promised 30 seconds, plus the drift of a monotonic clock. */
@@ -14,12 +15,14 @@ export class KeyRevocationCheck extends Guarantee {
   readonly name = 'api-key-revocation';
   readonly holds = withinModel('api-keys');
   readonly promise =
-    'no gateway accepts an API key more than 30 seconds after its revocation was confirmed, even if the gateway was partitioned, down or restored from a backup, nor a key that a salvage has voided; a gateway that knows of an operator’s revocation, or of a lock or closure since the key was created, never accepts it again';
+    'no gateway accepts an API key more than 30 seconds after its revocation was confirmed, even if the gateway was partitioned, down or restored from a backup, nor a key that a salvage has voided; a gateway that knows of an operator’s revocation, or of a lock or closure since the key was created, never accepts it again; a removal of up to half of the key hosts revokes nothing, and the other gateways keep accepting the key';
   readonly watches = { ticks: true } as const;
+  private readonly removals = new RemovalWatch();
 
   override onTick(world: World): void {
     for (const key of world.orders.keyOwners.keys) {
       this.checkVoided(world, key);
+      this.checkRemovals(world, key);
       if (world.orders.hasSanctions) this.checkMeasures(world, key);
       const { grant, revokedUs, triedAt, acceptedAt } = key;
       if (revokedUs === null || world.nowUs < revokedUs + LIMIT_US) continue;
@@ -31,6 +34,15 @@ export class KeyRevocationCheck extends Guarantee {
           `${spec.name} still accepts the revoked API key "${grant.label}"`,
         );
     }
+  }
+
+  private checkRemovals(world: World, key: OwnedKey): void {
+    for (const { spec } of this.removals.findRefusing(world, key, keyHostsOf(world, key.cluster)))
+      this.violateFor(
+        { by: spec.cluster },
+        world,
+        `${spec.name} refuses the API key "${key.grant.label}" after the removal of other hosts`,
+      );
   }
 
   private checkMeasures(world: World, key: OwnedKey): void {
