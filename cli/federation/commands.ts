@@ -51,7 +51,7 @@ export function addFederationCommands(program: CliCommand): void {
     .addOption(
       new Option(
         '--min-trust <level>',
-        'lowest trust level that may process the request (default: community; experimental under `watershed live`)',
+        'lowest trust level that may process the request (default: community)',
       ).choices(['experimental', 'peer', 'community', 'verified']),
     )
     .option('--max-tokens <n>', 'maximum number of tokens to generate (default: 512)', parseTokens)

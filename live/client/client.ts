@@ -31,7 +31,7 @@ export interface Question {
   readonly text: string;
   /** Regions that may process the request. The gateway sets the default. */
   readonly regions?: readonly string[];
-  /** The default is `community`, or `experimental` at a gateway of `watershed live`. */
+  /** The default is `community`. */
   readonly minTrust?: TrustLevel;
   readonly maxTokens?: number;
   /** From 10 to the gateway's `maxDeadline` (600,000 unless changed). The default is 30,000. */

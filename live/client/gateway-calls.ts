@@ -51,8 +51,6 @@ export interface Gateway {
   readonly name: string;
   readonly cluster: string;
   readonly region: string;
-  /** True if the gateway applies the route policy at this address, as all but the nodes of `watershed live` do. */
-  readonly isGuarded: boolean;
 }
 
 export interface Call {
@@ -347,7 +345,7 @@ async function send(
 /** Returns null if the response is not a node description. */
 function gatewayOf(url: string, answer: Uint8Array): Gateway | null {
   try {
-    const { name, manifest, isGuarded } = fieldsOf(JSON.parse(Buffer.from(answer).toString('utf8')), url);
+    const { name, manifest } = fieldsOf(JSON.parse(Buffer.from(answer).toString('utf8')), url);
     const { id, cluster, region } = fieldsOf(manifest, url);
     return {
       url,
@@ -355,7 +353,6 @@ function gatewayOf(url: string, answer: Uint8Array): Gateway | null {
       name: String(name),
       cluster: String(cluster),
       region: String(region),
-      isGuarded: isGuarded === true,
     };
   } catch {
     return null;

@@ -4,7 +4,6 @@ import { planShape } from '../../core/schema/agent-plan.ts';
 import { proposedHash } from '../../core/consent/consent-hashes.ts';
 import { decodeResult, decryptPayload } from '../devices/payloads.ts';
 import { deriveAgreement } from '../devices/encryption.ts';
-import { COMMUNITY, EXPERIMENTAL } from '../../core/trust/attestation.ts';
 import { readAgentRequest } from '../http/agents/agent-request.ts';
 import { signPlan, type SignedPlan } from '../http/agents/agent-documents.ts';
 import { GatewayCalls, GatewayRefused, type Call } from './gateway-calls.ts';
@@ -75,10 +74,8 @@ export class PodAgents {
   /** Signs an order, and returns the plan with its texts. */
   async sign(order: unknown): Promise<SignedPlan> {
     const { ids, identity, peer } = this.owner;
-    const { region, isGuarded } = await this.all.first(LOOK_MS);
-    // A prompt is personal unless the order sets a level. Only the anonymous nodes of `watershed live` default to a test request.
-    const isLocal = !isGuarded && this.gateways.every(({ url }) => !url.startsWith('https:'));
-    const asked = readAgentRequest(order, region, isLocal ? EXPERIMENTAL : COMMUNITY);
+    const { region } = await this.all.first(LOOK_MS);
+    const asked = readAgentRequest(order, region);
     if ('detail' in asked) throw GatewayRefused.definitely(asked.code, asked.detail);
     const logs = new Map(
       await Promise.all(

@@ -1,4 +1,5 @@
 /** Validates the body of an agent request. */
+import { COMMUNITY } from '../../../core/trust/attestation.ts';
 import { MAX_PROPOSAL_PODS } from '../../../core/schema/consent-documents.ts';
 import { MAX_BUDGET_US, MAX_STEPS } from '../../../core/schema/agent-plan.ts';
 import { MAX_PODS_OF_REQUEST } from '../../../core/schema/request-spec.ts';
@@ -60,11 +61,7 @@ const MAX_BUDGET_TOKENS = 1_000_000_000;
 const MAX_POD_REGIONS = 4;
 
 /** Parses `POST /v1/agents`. Consent needs both `understood` and `authorise` (R6.2-4). `regions` defaults to home. */
-export function readAgentRequest(
-  body: unknown,
-  homeRegion: string,
-  defaultTrust = 1,
-): AgentRequest | AgentError {
+export function readAgentRequest(body: unknown, homeRegion: string): AgentRequest | AgentError {
   if (typeof body !== 'object' || body === null || Array.isArray(body))
     return bad('a JSON object is expected, sent as application/json: {"steps": […], "proposal": "…", …}');
   const fields = body as Record<string, unknown>;
@@ -72,7 +69,7 @@ export function readAgentRequest(
   if (unknown !== null) return bad(unknown);
   const steps = readSteps(fields['steps'], 'budgetTokens' in fields ? 0 : DEFAULT_MAX_TOKENS);
   if (typeof steps === 'string') return bad(steps);
-  const { proposal, minTrust = defaultTrust, regions = [homeRegion], budgetMs = DEFAULT_BUDGET_MS } = fields;
+  const { proposal, minTrust = COMMUNITY, regions = [homeRegion], budgetMs = DEFAULT_BUDGET_MS } = fields;
   if (typeof proposal !== 'string' || proposal === '' || proposal.length > MAX_PROPOSAL_CHARACTERS)
     return bad(
       `proposal: expected a description of what will happen and why, in 1 to ${MAX_PROPOSAL_CHARACTERS} characters, found ${describeLength(proposal)}`,

@@ -9,14 +9,14 @@ import {
   STAGES,
   UNKNOWN_OUTCOME,
 } from '../../../core/schema/outcomes.ts';
-import { COMMUNITY, EXPERIMENTAL } from '../../../core/trust/attestation.ts';
+import { COMMUNITY } from '../../../core/trust/attestation.ts';
 import { toJson } from '../../base/json-shape.ts';
 import { isSigned } from '../../base/signed-request.ts';
 import { answerToJson } from '../../devices/payloads.ts';
 import type { LiveNode } from '../../node/live-node.ts';
 import { disconnectSignal, keepAlive, maxDeadlineMsOf, readOutput, STREAM_HEADERS } from './answers.ts';
 import type { KeyRequests } from '../access/api-key-access.ts';
-import { callerOf, isGuarded } from '../access/guard.ts';
+import { callerOf } from '../access/guard.ts';
 import type { Client, RequestOutcome, GatewayUser, InferenceRequest } from './gateway-user.ts';
 import {
   describeReason,
@@ -72,8 +72,8 @@ export function routeAsk(
     const grant = callerOf(response.req)?.key?.grant;
     const defaults = {
       regions: grant?.regions ?? defaultRegionsOf(live, response.req),
-      // A prompt is personal unless its sender says otherwise. Only `watershed live` treats it as a test request.
-      minTrust: grant?.minTrust ?? (isGuarded(response.req) ? COMMUNITY : EXPERIMENTAL),
+      // A prompt is personal unless its sender says otherwise.
+      minTrust: grant?.minTrust ?? COMMUNITY,
     };
     const question = readQuestion(body, defaults, maxDeadlineMsOf(live));
     if (typeof question === 'string') return sendError(response, 400, 'BAD_REQUEST', question);

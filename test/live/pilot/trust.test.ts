@@ -14,7 +14,8 @@ import { runCommandLine } from '../support/terminal.ts';
 import { describeLong } from '../../support/long.ts';
 
 const MODEL = 'watershed/hashed-ngrams-v1';
-const PERSONAL = { model: MODEL, text: 'my diagnosis', minTrust: 'community', regions: ['eu'] };
+/** It names no trust level, so it needs the default, `community`. */
+const PERSONAL = { model: MODEL, text: 'my diagnosis', regions: ['eu'] };
 
 describeLong('trust in a live cluster', function () {
   this.timeout(120_000);
