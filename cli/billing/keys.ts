@@ -7,7 +7,7 @@ import {
 } from '../../core/economy/api-keys/documents.ts';
 import { KEY_LEASE_US } from '../../core/economy/api-keys/key-status.ts';
 import { TRUST_LEVELS } from '../../core/trust/attestation.ts';
-import { ApiKeyClient, type KeyLimits, type ListedKey } from '../../live/client/api-keys.ts';
+import { ApiKeyClient, SHORT_ID, type KeyLimits, type ListedKey } from '../../live/client/api-keys.ts';
 import { GatewayRefused } from '../../live/client/gateway-calls.ts';
 import { formatTime } from '../../live/client/times.ts';
 import { readPlacementTerms } from '../../live/http/base/ask-request.ts';
@@ -31,17 +31,13 @@ interface CreateOptions extends KeyOptions {
   readonly expires: string;
 }
 
-const SHORT_ID = 12;
-
 function clientOf({ owner, federation }: KeyOptions): ApiKeyClient {
   return new ApiKeyClient(identityFor('keys', owner), gatewaysAt(federation));
 }
 
 export async function createKey(name: string, options: CreateOptions): Promise<number> {
   const limits = readLimits(name, options);
-  const { id, token, grant } = await clientOf(options)
-    .create(limits)
-    .catch(explain('no usable key was issued, although `key list` may show one'));
+  const { id, token, grant } = await clientOf(options).create(limits);
   // Only the token goes to standard output, so that a script can capture it.
   console.log(token);
   printError(`Created API key ${id.slice(0, SHORT_ID)}. Copy it now: it cannot be shown again.`);

@@ -13,9 +13,12 @@ import { createSecret, formatToken } from '../base/api-token.ts';
 import { LiveIds, signHash, type Identity } from '../base/identity.ts';
 import { fromJson, toJson } from '../base/json-shape.ts';
 import type { KeysResponse } from '../http/access/keys-http.ts';
-import { GatewayCalls } from './gateway-calls.ts';
+import { GatewayCalls, GatewayRefused } from './gateway-calls.ts';
 
 const PATIENCE_MS = 10_000;
+const ABANDON_MS = 2_000;
+/** The number of digits with which commands show a key's id. */
+export const SHORT_ID = 12;
 
 export interface KeyLimits extends Pick<Grant, 'label' | 'minTrust' | 'quotaTokens' | 'requestsPerMinute'> {
   /** Null means the gateway's default regions. */
@@ -63,7 +66,12 @@ export class ApiKeyClient {
     };
     const id = idOfGrant(this.ids, terms);
     const grant = { ...terms, signature: signHash(this.owner, id) };
-    await this.submit({ grant, revocation: null });
+    try {
+      await this.submit({ grant, revocation: null });
+    } catch (error) {
+      if (!(error instanceof GatewayRefused) || error.definite) throw error;
+      throw await this.abandon(id, grant, error);
+    }
     return { id, token: formatToken(id, secret), grant };
   }
 
@@ -75,8 +83,24 @@ export class ApiKeyClient {
 
   /** Resolves once a majority has stored the revocation. Repeating it is harmless. */
   revoke(grant: Grant): Promise<void> {
+    return this.submit(this.signRevocation(grant));
+  }
+
+  private signRevocation(grant: Grant): SignedKey {
     const hash = revocationHash(this.ids, idOfGrant(this.ids, grant));
-    return this.submit({ grant, revocation: signHash(this.owner, hash) });
+    return { grant, revocation: signHash(this.owner, hash) };
+  }
+
+  /**
+   * Revokes a key whose token the caller will not get, and returns the error to report. Gateways may have stored its
+   * grant, and would list it as active. The revocation spreads like the grant, so it need not wait for a majority.
+   */
+  private async abandon(id: string, grant: Grant, cause: GatewayRefused): Promise<GatewayRefused> {
+    await this.submit(this.signRevocation(grant), ABANDON_MS).catch(() => undefined);
+    const keys = await this.list().catch(() => []);
+    const isRevoked = keys.some((key) => key.id === id && key.status === 'revoked');
+    const remedy = isRevoked ? '' : `. If your list of keys shows ${id.slice(0, SHORT_ID)}, revoke it`;
+    return new GatewayRefused({ ...cause, detail: `${cause.message}, so no key was issued${remedy}` });
   }
 
   private async read(query = ''): Promise<KeysResponse> {
@@ -86,15 +110,15 @@ export class ApiKeyClient {
     return response;
   }
 
-  private async submit(key: SignedKey): Promise<void> {
+  private async submit(key: SignedKey, patienceMs = PATIENCE_MS): Promise<void> {
     const body = Buffer.from(JSON.stringify(toJson(signedKeyShape, key, (peer) => this.ids.idOf(peer))));
     await this.calls.ask({
       method: 'POST',
       path: '/v1/keys',
       key: randomUUID(),
       body,
-      patienceMs: PATIENCE_MS,
-      waitMs: 4_000,
+      patienceMs,
+      waitMs: Math.min(4_000, patienceMs),
       findFault: ({ cluster }) =>
         cluster === (this.cluster ?? cluster) ? null : `the key belongs to ${this.cluster}`,
     });

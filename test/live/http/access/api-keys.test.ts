@@ -186,6 +186,16 @@ describe('API keys in a live cluster', function () {
     expect(await until(() => isRefused(kept, two, 200), 20_000)).to.equal(true);
   });
 
+  it('does not list a key as active if its creation has failed', async () => {
+    const others = ['france/two', 'france/worker'];
+    for (const name of others) await federation.kill(name);
+    const { code, output } = await key('create unissued');
+    expect(code).not.to.equal(0);
+    expect(output).to.include('no key was issued').and.not.include('wsk_').and.not.include('revoke it');
+    for (const name of others) await federation.restart(name);
+    expect(await listed('unissued')).to.include({ status: 'revoked' });
+  });
+
   it('stores no secret in any file or journal', async () => {
     await federation.stop();
     const files = readdirSync(folder, { recursive: true, withFileTypes: true }).filter((entry) =>
