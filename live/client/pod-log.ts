@@ -1,4 +1,4 @@
-/** The owner's local access log of each pod. Hosts store receipts only until the owner has collected them (R6.2-1). */
+/** The owner's local access log of each pod. Hosts store a limited number of receipts, so a device takes over the oldest (R6.2-1). */
 import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { receiptShape, type Receipt } from '../../core/schema/pod-records.ts';
@@ -10,6 +10,8 @@ import { GatewayRefused, type PodDescription, type PodOwner } from './pod-owner.
 
 /** Half the number of receipts that hosts store for a single reader. */
 export const HALF_RECEIPT_LIMIT = 64;
+/** The number of latest receipts that stay on the hosts, for the owner's other devices. */
+const KEPT_RECEIPTS = 32;
 
 export class PodLog {
   private readonly folder: string;
@@ -55,20 +57,18 @@ export class PodLog {
   /** Counts the receipts that another of the owner's devices collected, and that hosts have since dropped. */
   countElsewhere(number: number, { taken }: PodDescription): number {
     const known = this.read(number);
-    const isOf = (one: Dot, dot: Dot): boolean =>
-      dot.host === one.host && dot.epoch === one.epoch && dot.n <= one.n;
     const countHere = (one: Dot): number =>
-      new Set(known.filter(({ dot }) => isOf(one, dot)).map(({ dot }) => dot.n)).size;
+      new Set(known.filter(({ dot }) => covers(one, dot)).map(({ dot }) => dot.n)).size;
     return taken.reduce((sum, one) => sum + one.n - countHere(one), 0);
   }
 
-  /** Collects receipts before the hosts' logs fill up and block reads. If a host refuses, the next call tries again. */
+  /** Takes over the oldest receipts before the hosts' logs fill up and block reads. If a host refuses, the next call tries again. */
   async makeRoom(number: number): Promise<void> {
     try {
       const description = await this.owner.look(number);
       if (description.receipts.length < HALF_RECEIPT_LIMIT) return;
       this.keep(number, description.receipts);
-      await this.owner.takeOver(number, description);
+      await this.owner.takeOver(number, { ...description, receipts: oldestOf(description.receipts) });
     } catch (error) {
       if (!(error instanceof GatewayRefused)) throw error;
     }
@@ -83,4 +83,14 @@ export class PodLog {
   private pathOf(number: number): string {
     return join(this.folder, `uses-${number}.jsonl`);
   }
+}
+
+/** Returns all but the latest receipts. Hosts drop receipts in the order of their numbers, which a clock may contradict. */
+function oldestOf(receipts: readonly Receipt[]): Receipt[] {
+  const oldest = receipts.toSorted((one, other) => one.wallUs - other.wallUs).slice(0, -KEPT_RECEIPTS);
+  return receipts.filter(({ dot }) => oldest.some((one) => covers(one.dot, dot)));
+}
+
+function covers(last: Dot, dot: Dot): boolean {
+  return dot.host === last.host && dot.epoch === last.epoch && dot.n <= last.n;
 }

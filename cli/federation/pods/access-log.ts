@@ -1,8 +1,8 @@
-/** `watershed pod log`: prints other users' reads of a pod, and moves those records from the hosts to this device. */
+/** `watershed pod log`: prints other users' reads of a pod, and copies those records to this device. */
 import { formatTime } from '../../../live/client/times.ts';
 import { AUTHORISATIONS } from '../../../core/schema/authorisations.ts';
 import type { Receipt } from '../../../core/schema/pod-records.ts';
-import type { PodLog } from '../../../live/client/pod-log.ts';
+import { HALF_RECEIPT_LIMIT, type PodLog } from '../../../live/client/pod-log.ts';
 import { GatewayRefused, type PodDescription, type PodOwner } from '../../../live/client/pod-owner.ts';
 import { escapeControls } from '../../terminal/lines.ts';
 import { EXIT_TEMPORARY_FAILURE } from '../../terminal/usage.ts';
@@ -31,7 +31,7 @@ export async function showLog(owner: PodOwner, log: PodLog, number: number, json
       console.log(`${counted(elsewhere, 'earlier read')} in the log on another of your devices`);
     if (uses.length + elsewhere === 0) console.log('nobody else has read it');
   }
-  await takeOver(owner, number, description);
+  if (description.receipts.length >= HALF_RECEIPT_LIMIT) await log.makeRoom(number);
   return 0;
 }
 
@@ -49,17 +49,6 @@ function printReads(owner: PodOwner, uses: readonly Receipt[]): void {
     console.log(
       `${dateOf(wallUs)}  ${owner.ids.idOf(reader)}  ${AUTHORISATIONS[authorisation]}  ${escapeControls(purpose)}`,
     );
-}
-
-async function takeOver(owner: PodOwner, number: number, description: PodDescription): Promise<void> {
-  try {
-    await owner.takeOver(number, description);
-  } catch (error) {
-    if (!(error instanceof GatewayRefused)) throw error;
-    console.error(
-      `The hosts could not clear these records: ${escapeControls(error.message)}. The next \`pod log\` tries again.`,
-    );
-  }
 }
 
 /** Formats a time with its zone, and with its date even if it is today. */

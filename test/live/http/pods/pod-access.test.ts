@@ -147,10 +147,12 @@ describe('pod access control over HTTP', function () {
     const lines = log();
     expect(lines).to.have.length(most + 1);
     expect(lines[0]).to.match(/standing {2}care\\u000a\\u001b\[31mred$/);
-    expect(await ann.look(1), 'the hosts have dropped the collected receipts').to.have.property('receipts')
-      .that.is.empty;
+    const { receipts } = await ann.look(1);
+    expect(receipts, 'the hosts keep only the latest receipts').to.have.length(32);
+    expect(receipts.map(({ purpose }) => purpose)).to.include('to see');
     await ben.read(1, ann.id, bens);
     expect(log()).to.have.length(most + 2);
+    expect((await ann.look(1)).receipts, 'a short log stays for other devices').to.have.length(33);
   });
 
   it('R6.2-4: withdrawing all consent also covers a grant from a device whose clock is ahead', async () => {
