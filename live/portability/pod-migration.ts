@@ -173,13 +173,17 @@ export async function importPod(
     ? there.policy
     : chooseImportPolicy(owner, { carried, held, noted, known }, homeRegion, nowMs);
   if (policy !== there?.policy) await owner.setPolicy(policy);
+  const consent = pruneLog(documents.consent, nowMs * 1_000);
+  // The withdrawals precede the contents, so that an interrupted import leaves nothing for a withdrawn grant to read.
+  const { withdrawals, all } = consent;
+  if (withdrawals.length > 0 || all !== null) await owner.say(number, { withdrawals, all });
   const written =
     there === null
       ? await owner.upload(policy, data, { ...transfer, file })
       : { vector: there.vector, isFragile: false, hasDetails: false, isSuperseded: false };
   if (written.isSuperseded)
     throw GatewayRefused.definitely('NOT_EMPTY', 'a later write has already replaced the imported contents');
-  const requestsLeftOut = await importConsent(owner, number, pruneLog(documents.consent, nowMs * 1_000));
+  const requestsLeftOut = await importConsent(owner, number, consent);
   return {
     policy,
     vector: written.vector,
@@ -190,19 +194,19 @@ export async function importPod(
   };
 }
 
-/** Imports withdrawals in their own batch, then delegations before decisions. Returns the number of skipped requests. */
+/** Imports delegations, and then decisions. Returns the number of skipped requests. */
 async function importConsent(owner: PodOwner, number: number, log: ConsentLog): Promise<number> {
-  const { withdrawals, all, patterns } = log;
+  const { patterns } = log;
   const matters = log.matters.filter(({ proposal, understood, decided }) =>
     [proposal.terms.proposer, understood?.by, decided?.by].includes(owner.peer),
   );
   try {
-    for (const part of [{ withdrawals, all }, { patterns }, { matters }])
+    for (const part of [{ patterns }, { matters }])
       if (!isEmptyLog({ ...EMPTY_CONSENT_LOG, ...part })) await owner.say(number, part);
   } catch (error) {
     if (!(error instanceof GatewayRefused)) throw error;
     const { code, retryable, retryAfterMs, message } = error;
-    const detail = `the pod is written, but your withdrawals of consent may not be in force in the target federation: ${message}`;
+    const detail = `the pod is written, but your consents may not be in force in the target federation: ${message}`;
     throw new GatewayRefused({ code, definite: false, retryable, retryAfterMs, detail });
   }
   return log.matters.length - matters.length;

@@ -27,11 +27,7 @@ export async function explainEmptyPod(
   const places = await placesOf(owner, pod.number);
   checkPodIsKnown(pod, places);
   if (!isUnwritten(places)) return;
-  const way =
-    verb === 'unshare'
-      ? '. Existing grants remain valid; write some harmless contents, then run pod unshare again'
-      : '';
-  error.message = `no pod host has contents of ${pod.name}${way}`;
+  error.message = `no pod host has contents of ${pod.name}`;
   error.advice =
     'Every pod host answered, so a retry helps only if an upload is still running. Either the pod was never written, or its replicas were on hosts that are gone. Write it again, or ask your operator.';
 }
@@ -48,8 +44,6 @@ export async function warnOfGrant(
     console.error(`${name} has been deleted, so there is nothing to read`);
   else if (!isReported)
     console.error(
-      isUnwritten(places)
-        ? `${name} has no contents yet; this grant cannot be revoked until you write to the pod`
-        : `no pod host answered; this grant will not work if you have ever run pod unshare on ${name}`,
+      `${isUnwritten(places) ? `${name} has no contents yet` : 'no pod host answered'}; this grant will not work if you have ever run pod unshare on ${name}`,
     );
 }

@@ -102,7 +102,9 @@ function findError(
   if (entry === undefined || (entry.metadata.policy === null && entry.metadata.deletion === null))
     return podError(NO_CAPABLE_NODE, because('unknown-pod'));
   if (isDeletedOrExpired(entry, now)) return goneError(node, entry, now);
-  if (origin === owner && entry.copy === null) return podError(NO_CAPABLE_NODE, because('no-replica-or-log'));
+  // The owner reads the receipts from the reply, and they are stored with the replica. A withdrawal must not wait for one.
+  if (origin === owner && entry.copy === null && !onlyWithdraws(submitted, taken))
+    return podError(NO_CAPABLE_NODE, because('no-replica-or-log'));
   const needsOwner =
     submitted.patterns.length + submitted.withdrawals.length + taken.length > 0 || submitted.all !== null;
   if (needsOwner && origin !== owner) return podError(NOT_ADMITTED, because('owner-only'));
@@ -116,6 +118,10 @@ function findError(
   const log = pruneLog(withoutVoidPatterns(entry.metadata.consentLog, node.config), now.wallUs);
   const full = findLogError(log, submitted, mergeLogs(node.pure, owner, log, submitted));
   return full === null ? null : capacityError(full);
+}
+
+function onlyWithdraws(submitted: ConsentLog, taken: PodConsent['taken']): boolean {
+  return !isEmptyLog(submitted) && submitted.matters.length + submitted.patterns.length + taken.length === 0;
 }
 
 /** The reply to a caller that has nothing to do with the pod. It does not reveal whether the pod exists. */

@@ -86,12 +86,20 @@ describe('a pod that moves between federations', function () {
     await here.withdraw(1, patternHash(here.ids, toFay!.terms));
     const exported = await exportPod(here, 1, { form: 'turtle', nowMs: NOW_MS, patterns: [toEve!] });
     const packed = await writeArchive(exported, here.identity, here.ids);
-    await importPod(there, await readArchive(packed, there.ids), TO_JAPAN);
+    const archive = await readArchive(packed, there.ids);
     const readAs = async (reader: PodOwner, pattern: Pattern): Promise<string> => {
       const given = reader.fromJson(patternShape, here.toJson(patternShape, pattern), 'grant') as Pattern;
       const { versions } = await reader.read(1, here.id, reader.readingUnder(given, ['asia-pac/japan']));
       return Buffer.from(versions[0]!.bytes).toString();
     };
+    const interrupted = ownerAt('dan', 'japan');
+    const upload = interrupted.upload.bind(interrupted);
+    interrupted.upload = (...words) => upload(...words).then(() => Promise.reject(new Error('Ctrl-C')));
+    expect(
+      await importPod(interrupted, await readArchive(packed, interrupted.ids), TO_JAPAN).catch(String),
+    ).to.include('Ctrl-C');
+    expect(await readAs(fay, toFay!).catch(({ code }) => code)).to.equal('CONSENT_REQUIRED');
+    await importPod(there, archive, TO_JAPAN);
     expect(await readAs(eve, toEve!)).to.equal('What I wrote by the river.');
     const refused = await readAs(fay, toFay!).catch((error: unknown) => error);
     expect(refused).to.be.instanceOf(GatewayRefused).and.include({ code: 'CONSENT_REQUIRED' });
@@ -137,12 +145,14 @@ describe('a pod that moves between federations', function () {
     const policy = here.signPolicy(1, 1, 'eu/fr', AT_HOME);
     await here.setPolicy(policy);
     await here.write(policy, Buffer.from('What I wrote by the river.'));
-    await here.withdraw(1);
-    const archive = await exportPod(here, 1, { form: 'turtle', nowMs: NOW_MS });
+    const patterns = [
+      here.consentTo(1, ownerAt('kim', 'japan').id, 'to read it', (NOW_MS + 3_600_000) * 1_000),
+    ];
+    const archive = await exportPod(here, 1, { form: 'turtle', nowMs: NOW_MS, patterns });
     there.say = () => Promise.reject(GatewayRefused.definitely('OVERLOADED', 'busy'));
     const refused = await importPod(there, archive, TO_JAPAN).catch((error: unknown) => error);
     expect(refused).to.include({ definite: false });
-    expect(String(refused)).to.include('your withdrawals of consent may not be in force');
+    expect(String(refused)).to.include('your consents may not be in force');
   });
 
   it('R6.2-3: stays encrypted, and decrypts to the same contents', async () => {

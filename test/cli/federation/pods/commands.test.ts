@@ -55,19 +55,16 @@ describeLong('watershed pod commands', function () {
     return { status, out: stdout, err: stderr.replace(/^watershed: building once …\n/, '') };
   }
 
-  it('withdraw explains why it fails for an empty pod, and works after the first write', () => {
+  it('a grant can be revoked before the first write', () => {
     run(['create', 'blank', '--home', 'eu/fr', ...at], '', 'early');
     const reader = run(['key'], '', 'early-reader').out.trim();
     const granted = run(['grant', 'blank', reader, ...at], '', 'early');
     expect(granted.err).to.contain('blank has no contents yet');
-    const refused = run(['withdraw', 'blank', ...at], '', 'early');
-    expect(refused.status).to.equal(75);
-    expect(refused.err).to.contain('write some harmless contents');
-    run(['write', 'blank', ...at], 'harmless', 'early');
-    const read = (): Sent => run(['read', granted.out.trim(), ...at], '', 'early-reader');
-    expect(read().out).to.equal('harmless');
-    expect(run(['withdraw', 'blank', ...at], '', 'early').status).to.equal(0);
-    expect(read().status).to.equal(1);
+    expect(run(['unshare', 'blank', ...at], '', 'early').status).to.equal(0);
+    run(['write', 'blank', ...at], 'private', 'early');
+    const read = (grant: Sent): Sent => run(['read', grant.out.trim(), ...at], '', 'early-reader');
+    expect(read(granted)).to.include({ status: 1, out: '' });
+    expect(read(run(['grant', 'blank', reader, ...at], '', 'early')).out).to.equal('private');
   });
 
   it('policy keeps unspecified terms, and prints the effective ones', () => {
@@ -117,7 +114,7 @@ describeLong('watershed pod commands', function () {
     const old = readFileSync(records);
     for (const key of ['here', 'there']) {
       writeFileSync(records, old);
-      run(['write', 'alike', '--key', key, ...at], 'the same');
+      run(['write', 'alike', '--idempotency-key', key, ...at], 'the same');
     }
     expect(run(['history', 'alike', ...at]).out).to.include('are concurrent');
     expect(run(['read', 'alike', ...at])).to.deep.equal({ status: 0, out: 'the same', err: '' });
