@@ -1,6 +1,8 @@
 /** `watershed ledger pods`, `block` and `unblock`. */
 import { NOTICE_US, noticesOf } from '../../core/economy/ledger/notices.ts';
 import { measuresInForce, measuresOf } from '../../core/economy/ledger/standing.ts';
+import { podIdOf } from '../../core/schema/pod-documents.ts';
+import { TEMPORARY_REFUSAL } from '../../live/base/call-outcome.ts';
 import { CallFailed } from '../../live/client/caller.ts';
 import { readGrant } from '../../live/client/pod-grants.ts';
 import { PodOwner } from '../../live/client/pod-owner.ts';
@@ -82,14 +84,22 @@ export function blockPod(who: string, word: string | undefined, options: ReasonO
   if (word === undefined && who.length < SHORTEST_CODE)
     throw new UsageError("give the pod's number after the account, or a sharing code instead of both");
   return withLedger(options, async (session) => {
-    const { ledger, caller } = session;
+    const { ledger, caller, ids } = session;
     const grant = word === undefined ? readGrant(new PodOwner(caller.identity, []), who) : null;
     const account = findSubscriber(session, grant?.owner ?? who, true);
     const pod = readPodNumber(word ?? String(grant!.number));
     const label = labelOf(session, account);
     const { pods, missing } = await readInventory(session, account);
-    if (missing.length === 0 && !pods.some(({ number, state }) => number === pod && state === 'stored'))
+    const hosted = pods.find(({ number }) => number === pod);
+    if (hosted === undefined ? missing.length === 0 : hosted.state !== 'stored')
       throw new UsageError(`${label} has no pod ${pod}; watershed ledger pods lists them`);
+    // The consent in a sharing code names its pod by hash, which rules out a typing error.
+    const isNamedByCode = grant?.pattern.terms.pods.includes(podIdOf(ids, account, pod)) === true;
+    if (hosted === undefined && !isNamedByCode)
+      throw new CallFailed(
+        `no pod host that answers knows pod ${pod} of ${label}, so nothing was blocked. Check the number with watershed ledger pods, give the sharing code instead, or start ${listNames(missing)}`,
+        TEMPORARY_REFUSAL,
+      );
     const known = measuresInForce(ledger.records!, account, 'block').find(
       (one) => one.pod === pod && one.reason === reason,
     );

@@ -11,7 +11,7 @@ import {
   type EntryFacts,
   type PodTotals,
 } from '../../live/client/entry-facts.ts';
-import { requireConfirmation, type YesOption } from '../terminal/confirm.ts';
+import { confirmDestruction, requireConfirmation, type YesOption } from '../terminal/confirm.ts';
 import { describeAct } from './act-text.ts';
 import { readInventory } from './inventory.ts';
 import { rowsOf } from './ledger-accounts.ts';
@@ -68,7 +68,8 @@ export async function confirmAct(
   heading = 'You are about to sign:',
 ): Promise<void> {
   const lines = describeAct(session, document, await readFacts(session, document));
-  await requireConfirmation({ description: [heading, ...lines.map((line) => `  ${line}`)], yes });
+  const description = [heading, ...lines.map((line) => `  ${line}`)];
+  await (document.kind === 'order' ? confirmDestruction : requireConfirmation)({ description, yes });
 }
 
 /** Like `signAndSubmit`, for an entry that is hard to undo. */

@@ -1,7 +1,7 @@
 /** The confirmation that every command uses before an act that is hard to undo. */
 import { createInterface } from 'node:readline';
 import { escapeControls, printError, printLine } from './lines.ts';
-import { CommandFailed } from './usage.ts';
+import { CommandFailed, UsageError } from './usage.ts';
 
 export interface YesOption {
   readonly yes?: boolean | undefined;
@@ -48,6 +48,16 @@ export async function confirm({
 /** Like `confirm`, but a refusal ends the command with exit code 1. Call it before the first change. */
 export async function requireConfirmation(confirmation: Confirmation): Promise<void> {
   if (!(await confirm(confirmation))) throw new CommandFailed('Nothing was changed.');
+}
+
+/** Like `requireConfirmation`, for an act that erases data or undoes a deletion. Without --yes, a script exits with 64. */
+export async function confirmDestruction(
+  confirmation: Omit<Confirmation, 'needsYes' | 'canAsk'>,
+): Promise<void> {
+  const canAsk = process.stdin.isTTY === true;
+  if (await confirm({ ...confirmation, canAsk, needsYes: true })) return;
+  if (canAsk) throw new CommandFailed('Nothing was changed.');
+  throw new UsageError('Nothing was changed. To confirm, add --yes.');
 }
 
 /** Returns null at the end of the input. */

@@ -15,7 +15,7 @@ import { ADDRESS_PATTERN, matchesNodeName, isNodeFolder } from '../../connection
 import { EXIT_TEMPORARY_FAILURE, UsageError } from '../../terminal/usage.ts';
 import { because, explain } from '../../../core/wording/reason.ts';
 import { printJson, type JsonOption } from '../../terminal/json.ts';
-import { requireConfirmation, type YesOption } from '../../terminal/confirm.ts';
+import { confirmDestruction, type YesOption } from '../../terminal/confirm.ts';
 import { counted } from '../../../formats/quantity-text.ts';
 
 export interface HostOptions extends JsonOption, YesOption {
@@ -144,7 +144,7 @@ export async function overrideHosts(
     ? `You are about to end the quarantine of ${listed}, so ${explain(because('pods-may-reappear'))}.`
     : `You are about to confirm the clock of ${listed}. Other hosts that show the same time follow a confirmed one. If the time is ahead, pods expire and notices end too early on all of them.`;
   const clocks = order.confirmClock ? hosts.map(({ name, url }) => describeClock(name, url, reader)) : [];
-  await requireConfirmation({ description: [description, ...(await Promise.all(clocks))], yes });
+  await confirmDestruction({ description: [description, ...(await Promise.all(clocks))], yes });
   for (const { name, url } of hosts) {
     const done =
       url === null

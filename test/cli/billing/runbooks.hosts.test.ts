@@ -239,16 +239,19 @@ describe('the runbooks for accounts', function () {
     setDay(31);
     await soon('Finn', 'pod read film --out copy --force');
     const erase = ['ledger', 'erase', 'Finn', variables['POD'], '--key', hosts.key('town-1')];
-    await eventually('the first signature', async () => (await run(erase)).code === 0, 90_000);
+    await eventually('the first signature', async () => (await run([...erase, '--yes'])).code === 0, 90_000);
     expect(await follow('Unlawful file', 'Finn')).to.match(/already signed.*Nothing is erased yet/);
     const env = { ...process.env, PILOT_CLOCK: clockFile, NODE_OPTIONS: `--require "${SHIFTED_CLOCK}"` };
     const { screen } = await runOnTerminal([paris.program, ...erase, ...paris.gateway], ['n\n'], { env });
     expect(screen).to.match(/signed order.*\(Finn\).*covers 1 pod.*Nothing was changed/s);
+    expect(await type('Finn', 'ledger erase Uma $POD', 64)).to.contain('add --yes');
     await soon('Finn', 'pod read film --out copy --force');
-    expect(await soon('Finn', 'ledger erase Uma $POD')).to.match(/erased from every pod host\. certified by/);
+    expect(await soon('Finn', 'ledger erase Uma $POD --yes')).to.match(
+      /erased from every pod host\. certified by/,
+    );
     expect(await soon('Finn', 'pod list')).to.contain('film erased by the operators');
     expect(await type('Gus', 'ledger erase Uma', 1)).to.contain('--override-hold');
-    expect(await soon('Gus', 'ledger erase Uma --override-hold')).to.contain('overrides legal holds');
+    expect(await soon('Gus', 'ledger erase Uma --override-hold --yes')).to.contain('overrides legal holds');
     expect(await follow('Member has died', 'Gus')).to.contain('certified by');
     expect([...remaining.values()].flat(), 'commands that were not run').to.deep.equal([]);
   });

@@ -132,7 +132,11 @@ describe('a TLS cluster with an outbound-only node, used through one gateway', f
     ];
     const attempts = [
       ...[operator, ann].flatMap((key) =>
-        [...ordersFor('spare'), ['pod', 'release', 'spare']].map((words) => [...words, '--key', key]),
+        [...ordersFor('spare'), ['pod', 'release', 'spare', '--yes']].map((words) => [
+          ...words,
+          '--key',
+          key,
+        ]),
       ),
       ...ordersFor('nat').map((words) => [...words, '--key', bo]),
     ];
@@ -143,8 +147,8 @@ describe('a TLS cluster with an outbound-only node, used through one gateway', f
     }
     for (const verb of ['check', 'update'])
       expect((await asBo('model', verb, MODEL, '--node', 'spare')).output).to.include('runs version 1');
-    expect((await asBo('pod', 'release', 'store')).output).to.include('it is not in quarantine');
-    expect((await asBo('pod', 'confirm-clock', 'store')).output).to.match(
+    expect((await asBo('pod', 'release', 'store', '--yes')).output).to.include('it is not in quarantine');
+    expect((await asBo('pod', 'confirm-clock', 'store', '--yes')).output).to.match(
       /store shows [\d :-]+ UTC .*needs no confirmation/,
     );
     expect((await asBo('trust', 'vouch', 'store', 'nat')).output).to.match(/store vouches for \S*nat/);
@@ -178,7 +182,9 @@ describe('a TLS cluster with an outbound-only node, used through one gateway', f
       .to.match(/spare\s+eu\/fr/)
       .and.match(/store\s+eu\/fr/);
     expect((await asOperator('pod', 'hosts')).output).to.match(/spare\s+serving .*store\s+serving/);
-    expect((await must('pod', 'release', store.folder)).output).to.include('it is not in quarantine');
+    expect((await must('pod', 'release', store.folder, '--yes')).output).to.include(
+      'it is not in quarantine',
+    );
     const step = { model: MODEL, text: 'What do I think of rivers?', pods: ['diary'] };
     writeFileSync(
       path('agent.json'),

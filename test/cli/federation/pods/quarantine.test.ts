@@ -105,7 +105,9 @@ describeLong('a live federation that was switched off for 45 days', function () 
     await until('hosts', /lyon-1 +serving\n +clock unconfirmed.* 45 days[^]*pod confirm-clock europe/);
     await sleep(6_000);
     expect(pod('where brief')).to.match(/lyon-1 .* 1 version/);
-    expect(pod(commandIn('Retention after a clock jump'))).to.match(/clock confirmed/);
+    expect(pod(commandIn('Retention after a clock jump'))).to.contain('add --yes');
+    expect(pod('hosts')).to.contain('clock unconfirmed');
+    expect(pod(`${commandIn('Retention after a clock jump')} --yes`)).to.match(/clock confirmed/);
     for (const host of ['berlin-1', 'lyon-1', 'paris-1'])
       await until('where brief', new RegExp(`${host} .* nothing`));
     expect(pod('hosts')).not.to.contain('unconfirmed');
@@ -115,9 +117,12 @@ describeLong('a live federation that was switched off for 45 days', function () 
     const status = await until('hosts', /paris-1 +in quarantine\n +waiting for europe\/berlin-1\n/);
     for (const line of status.split('\n')) expect(line.length, line).to.be.at.most(80);
     expect(pod('where diary')).to.match(/paris-1 .* 1 version.* in quarantine/);
-    expect(pod('release europe/paris-1 --key owner')).to.match(/NOT_ADMITTED/);
+    expect(pod('release europe/paris-1 --key owner --yes')).to.match(/NOT_ADMITTED/);
     expect(pod('release paris')).to.match(/paris is not a pod host/);
-    expect(pod(commandIn('Quarantine'))).to.match(/quarantine released\n[^]*Warning: .* may reappear/);
+    expect(pod(commandIn('Quarantine'))).to.contain('add --yes');
+    expect(pod(`${commandIn('Quarantine')} --yes`)).to.match(
+      /quarantine released\n[^]*Warning: .* may reappear/,
+    );
     expect(pod('hosts')).not.to.contain('in quarantine');
     await until('read diary', /^diary$/);
     expect(nodeFile('paris-1', 'node.log')).to.match(/"operator":"[0-9a-f]{64}".*released the quarantine/);
