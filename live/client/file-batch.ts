@@ -2,6 +2,7 @@
 import { createHash } from 'node:crypto';
 import { piecesOf, type ByteSource } from '../base/byte-source.ts';
 import { GatewayRefused } from './gateway-calls.ts';
+import { TOO_FEW_HOSTS } from './pod-quorum.ts';
 import { isKeyMissing } from './pod-reader.ts';
 import type { StoredFile, TransferOptions } from './pod-responses.ts';
 import { formatNumber } from '../../formats/quantity-text.ts';
@@ -17,6 +18,7 @@ const FATAL_CODES = [
   'ELSEWHERE',
   'ACCOUNT_LOCKED',
   'WRONG_CLOCK',
+  TOO_FEW_HOSTS,
   'BAD_POLICY',
   'NO_DETAILS',
   'ENOSPC',
@@ -35,7 +37,7 @@ const FULL_QUOTAS: Readonly<Record<string, 'space' | 'files'>> = {
   'tombstone-limit': 'files',
 };
 
-/** `unconfirmed` means that the local file equals the best available version, which may not be the latest. */
+/** `unconfirmed` means that the local file equals the best available version, but a silent host may have a later one or a deletion. */
 export type FileOutcome = 'copied' | 'replaced' | 'repaired' | 'identical' | 'unconfirmed' | 'different';
 
 export interface BatchFile {

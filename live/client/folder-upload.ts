@@ -8,12 +8,13 @@ import type { DataLocationPolicy } from '../../core/schema/location-policy.ts';
 import type { PodPolicy } from '../../core/schema/pod-terms.ts';
 import type { Vector } from '../../core/schema/pod-version.ts';
 import type { ByteSource } from '../base/byte-source.ts';
-import { fullQuotaOf, sha256Of, type BatchFile, type BatchResult, type FileOutcome } from './file-batch.ts';
+import { sha256Of, type BatchFile, type BatchResult, type FileOutcome } from './file-batch.ts';
 import { pathKeyOf, splitPath } from './file-paths.ts';
 import { DetailsCipher } from './pod-details.ts';
 import { groupByPath, type FilePod, type Library, type LibraryPod } from './pod-library.ts';
 import type { ListedVersion } from './pod-listing.ts';
-import { GatewayRefused, type PodOwner } from './pod-owner.ts';
+import type { PodOwner } from './pod-owner.ts';
+import { UnconfirmedWrite } from './pod-quorum.ts';
 import type { TransferOptions } from './pod-responses.ts';
 
 export interface LocalFile extends BatchFile {
@@ -78,8 +79,6 @@ export class FolderUpload {
   private readonly byNumber: ReadonlyMap<number, LibraryPod>;
   private readonly byPath: ReadonlyMap<string, FilePod[]>;
   private readonly usedPaths = new Set<string>();
-  /** The empty pods that this upload has deleted. */
-  private readonly discarded = new Set<number>();
 
   constructor(owner: PodOwner, { pods, erased }: Library, plan: UploadPlan) {
     this.owner = owner;
@@ -118,8 +117,7 @@ export class FolderUpload {
   async replace({ local, pods }: Conflict, options: TransferOptions): Promise<FileOutcome> {
     if (pods.length > 1)
       throw new Error(`${pods.length} stored files have this name; rename or delete all but one`);
-    await this.write(local, pods[0]!, options);
-    return 'replaced';
+    return (await this.write(local, pods[0]!, options)) ? 'replaced' : 'unconfirmed';
   }
 
   /** Stores the local file under a name like `photo (2).jpg`: the first that is free, or already has its contents. */
@@ -150,7 +148,7 @@ export class FolderUpload {
         : 'another device replaced or deleted it meanwhile; repeat the upload to compare';
       result.failed.push({ path, error: new Error(detail) });
     }
-    for (const outcome of ['copied', 'replaced', 'repaired'] as const)
+    for (const outcome of ['copied', 'replaced', 'repaired', 'unconfirmed'] as const)
       result[outcome] = result[outcome].filter((path) => !raced.has(path));
   }
 
@@ -167,10 +165,8 @@ export class FolderUpload {
     const differs = ({ file }: ListedVersion): boolean => file?.sha256 !== sha256;
     const same = pods.find((pod) => pod.versions.length > 0 && !pod.versions.some(differs));
     if (same === undefined) return this.conflictOf(local, pods, versions.filter(differs));
-    if (same.state === 'damaged' || same.state === 'unreadable') {
-      await this.write(local, same, options, sha256);
-      return 'repaired';
-    }
+    if (same.state === 'damaged' || same.state === 'unreadable')
+      return (await this.write(local, same, options, sha256)) ? 'repaired' : 'unconfirmed';
     if (same.state !== 'stored') return 'unconfirmed';
     this.plan.seen?.set(local.path, sha256);
     this.vectors.set(same.number, same.vector);
@@ -196,36 +192,20 @@ export class FolderUpload {
     const { owner, plan } = this;
     const number = await this.choosePod(pathKeyOf(local.path));
     const policy = this.byNumber.get(number)?.policy ?? owner.signPolicy(number, 1, plan.home, plan.policy);
-    try {
-      await this.write(local, { policy, vector: [] }, options);
-    } catch (error) {
-      const isTooLarge = error instanceof GatewayRefused && error.reason?.code === 'pod-size-limit';
-      if (isTooLarge || fullQuotaOf(error) !== null) await this.discardIfEmpty(number);
-      throw error;
-    }
-    return 'copied';
+    // A refused write leaves an empty pod for the next attempt. Deleting it could erase another device's upload of this path.
+    return (await this.write(local, { policy, vector: [] }, options)) ? 'copied' : 'unconfirmed';
   }
 
-  /** A host records a pod before it refuses the contents. Another device may have written the same path since. */
-  private async discardIfEmpty(number: number): Promise<void> {
-    try {
-      const [pod] = await this.owner.list({ only: number });
-      if (pod?.state !== 'empty') return;
-      this.discarded.add(number);
-      await this.owner.remove(number);
-    } catch (error) {
-      // The caller reports the refusal, and the next upload of this path uses the pod.
-      if (!(error instanceof GatewayRefused)) throw error;
-    }
-  }
-
-  /** @param expected the SHA-256 that the local file must still have */
+  /**
+   * Returns false if the write is stored, but too few hosts have confirmed that the pod is not deleted.
+   * @param expected the SHA-256 that the local file must still have
+   */
   private async write(
     local: LocalFile,
     { policy, vector }: Destination,
     options: TransferOptions,
     expected?: string,
-  ): Promise<void> {
+  ): Promise<boolean> {
     const file = { ...splitPath(local.path), type: local.type, modifiedMs: local.modifiedMs };
     let sha256 = '';
     const onHashed = (hash: string): void => {
@@ -233,9 +213,14 @@ export class FolderUpload {
       if (expected !== undefined && hash !== expected)
         throw new Error('the file changed during the upload; repeat the upload');
     };
+    let isConfirmed = true;
     const result = await withSource(local, (source) =>
       this.owner.upload(policy, source, { ...options, context: vector, file, onHashed }),
-    );
+    ).catch((error: unknown) => {
+      if (!(error instanceof UnconfirmedWrite)) throw error;
+      isConfirmed = false;
+      return error.result;
+    });
     if (result.isSuperseded)
       throw new Error('another device has stored a newer version; repeat the upload to compare them');
     const { number } = policy.terms;
@@ -243,6 +228,7 @@ export class FolderUpload {
     this.written.set(local.path, { number, sha256 });
     this.vectors.set(number, result.vector);
     if (result.isFragile) this.fragileCount++;
+    return isConfirmed;
   }
 
   /**
@@ -253,7 +239,7 @@ export class FolderUpload {
     const { plan } = this;
     for (let generation = 0; ; generation++) {
       const number = await this.cipher.deriveNumber(JSON.stringify([plan.cluster, pathKey, generation]));
-      if (this.erased.has(number) || this.discarded.has(number)) continue;
+      if (this.erased.has(number)) continue;
       const pod = this.byNumber.get(number);
       if (pod === undefined) return number;
       // An unavailable pod may hold this file on a silent host. A second pod would make the path ambiguous.

@@ -168,7 +168,7 @@ export async function deleteLibrary(
   owner: PodOwner,
   records: PodRecords,
   library: Library,
-  options: BatchOptions,
+  { force = false, ...options }: BatchOptions & { readonly force?: boolean },
 ): Promise<LibraryDeletion> {
   const certified = new Set(
     records.pods.filter((pod) => pod.goneWallUs > 0 && !pod.isQualified).map((pod) => pod.number),
@@ -180,11 +180,16 @@ export async function deleteLibrary(
   const departed = new Set<string>();
   let deleted = 0;
   let isPending = false;
+  /** True if every current host has confirmed the last deletion, which shows that enough of them answer. */
+  let haveAllAnswered = false;
 
   async function remove({ number, path, policy }: LibraryPod): Promise<FileOutcome> {
-    const state = await owner.remove(number, isPending ? SHORT_WAIT_MS : undefined);
+    const state = await owner.remove(number, isPending ? SHORT_WAIT_MS : undefined, {
+      force: force || haveAllAnswered,
+    });
     if (policy !== null) deleted++;
     isPending = !state.isCertified && !state.isQualified;
+    haveAllAnswered = !isPending;
     if (!isPending) certificates.set(number, { name: path, ...state });
     if (!state.isCertified) for (const host of state.missing) (isPending ? awaited : departed).add(host);
     if (isPending && state.missing.length === 0) awaited.add(state.by);

@@ -50,6 +50,7 @@ import type {
 } from './pod-responses.ts';
 import { PodCalls } from './pod-calls.ts';
 import type { ListedPod } from './pod-listing.ts';
+import { checkDeletionQuorum, checkWriteQuorum } from './pod-quorum.ts';
 import { PodReader, type OpenOptions } from './pod-reader.ts';
 import { upload, type UploadOptions } from './pod-upload.ts';
 import { PodReplicas, type ListingOptions } from './pod-replicas.ts';
@@ -153,7 +154,10 @@ export class PodOwner {
     }));
   }
 
-  /** Writes a version that supersedes those in `context`, once per key. Skips gateways in forbidden regions. */
+  /**
+   * Writes a version that supersedes those in `context`, once per key. Skips gateways in forbidden regions. Rejects with
+   * the code `UNCONFIRMED` if fewer than half of the pod hosts answer, because the others may know of a deletion.
+   */
   write(
     policy: PodPolicy,
     bytes: Uint8Array,
@@ -164,12 +168,15 @@ export class PodOwner {
   }
 
   /** Like `write`, but reads up to 1 GiB piece by piece, and can store the file's name, type and date. */
-  upload(
+  async upload(
     policy: PodPolicy,
     contents: Uint8Array | Blob | ByteSource,
     options: UploadOptions = {},
   ): Promise<PodWriteResult> {
-    return upload(this.calls, policy, sourceOf(contents), options, () => this.where(policy.terms.number));
+    const { number } = policy.terms;
+    const result = await upload(this.calls, policy, sourceOf(contents), options, () => this.where(number));
+    if (!result.isSuperseded) await checkWriteQuorum(this.places, this.calls.pathOf(number), result);
+    return result;
   }
 
   /** Reads a pod into memory. Other users need the owner's `permission`. `all` adds old versions that a legal hold retains. */
@@ -197,8 +204,21 @@ export class PodOwner {
     return new PodReader(this.calls, number, { owner, permission, which }).look();
   }
 
-  /** Deletes a pod permanently, and waits up to `waitMs` for the certificate. Repeating the call reports the progress. */
-  async remove(number: number, waitMs = 5_000): Promise<PodDeletionState> {
+  /** Rejects with the code `TOO_FEW_HOSTS` unless more than half of the pod hosts answer, or the pod is already deleted. */
+  checkDeletable(number: number): Promise<void> {
+    return checkDeletionQuorum(this.places, this.calls.pathOf(number));
+  }
+
+  /**
+   * Deletes a pod permanently, and waits up to `waitMs` for the certificate. Repeating the call reports the progress.
+   * `force` skips `checkDeletable`. The deletion then also erases later writes at the hosts that have missed it.
+   */
+  async remove(
+    number: number,
+    waitMs = 5_000,
+    { force = false }: { readonly force?: boolean } = {},
+  ): Promise<PodDeletionState> {
+    if (!force) await this.checkDeletable(number);
     const signature = signHash(this.identity, deletionHash(this.ids, this.peer, number));
     const { body, names } = await this.calls.json(records.podDeletedBody, {
       method: 'PUT',

@@ -7,6 +7,8 @@ import type { ReplicaResponse, PodHostEntry, PodPage, ReplicaState } from './pod
 
 /** Timeout for each host. */
 const LOOK_MS = 2_000;
+/** How long the number of hosts is cached. */
+const COUNT_MS = 10_000;
 
 interface Host extends PodHostEntry {
   readonly calls: GatewayCalls;
@@ -26,15 +28,23 @@ export interface ListingOptions {
 export class PodReplicas {
   private readonly calls: PodCalls;
   private readonly signatureChecks = new Map<string, Promise<boolean>>();
+  private counted = { hosts: 0, untilMs: 0 };
 
   constructor(calls: PodCalls) {
     this.calls = calls;
   }
 
-  /** Returns the state of a pod's replica on every pod host. */
-  async of(pod: string): Promise<ReplicaState[]> {
+  /** Returns the number of pod hosts, which may be up to `COUNT_MS` old. */
+  async countHosts(): Promise<number> {
+    return performance.now() < this.counted.untilMs ? this.counted.hosts : (await this.findHosts()).length;
+  }
+
+  /** Returns the state of a pod's replica on every pod host. A host that is not asked counts as silent. */
+  async of(pod: string, shouldAsk = (_host: PodHostEntry): boolean => true): Promise<ReplicaState[]> {
     const hosts = await this.findHosts();
-    const replies = await Promise.all(hosts.map((host) => askHost<ReplicaResponse>(host, `${pod}/copy`)));
+    const replies = await Promise.all(
+      hosts.map(async (host) => (shouldAsk(host) ? askHost<ReplicaResponse>(host, `${pod}/copy`) : null)),
+    );
     return replies.map((response, i) => {
       const host = hosts[i]!.name;
       if (response === null)
@@ -95,8 +105,10 @@ export class PodReplicas {
   private async findHosts(): Promise<Host[]> {
     const { gateways, identity, patienceMs } = this.calls;
     const { answer, url } = await gateways.askAny({ method: 'GET', path: '/v1/pod-hosts', patienceMs });
-    return jsonOf<{ hosts: PodHostEntry[] }>(answer)
-      .hosts.sort((left, right) => (left.name < right.name ? -1 : 1))
+    const { hosts } = jsonOf<{ hosts: PodHostEntry[] }>(answer);
+    this.counted = { hosts: hosts.length, untilMs: performance.now() + COUNT_MS };
+    return hosts
+      .sort((left, right) => (left.name < right.name ? -1 : 1))
       .map((host) => ({ ...host, calls: new GatewayCalls(identity, [resolveUrl(url, host.url)]) }));
   }
 }

@@ -163,6 +163,8 @@ export interface ReplicaResponse extends Pick<ReplicaState, 'maxPodBytes' | 'isD
 export interface PodHostEntry {
   readonly name: string;
   readonly url: string;
+  /** False if the gateway's failure detector suspects the host, or has declared it dead. */
+  readonly isAlive: boolean;
   /** Present if the gateway has the host's admission. */
   readonly region?: string;
 }

@@ -25,6 +25,9 @@ const REFUSALS: Readonly<Record<string, string>> = {
   OVERLOADED: 'The service is busy or full. Try again later.',
   DEADLINE_EXCEEDED: 'That took too long. Try again in a moment.',
   NO_POD_HOST: 'No computer that stores files is available. Try again later, or ask your operator.',
+  TOO_FEW_HOSTS: 'Too few computers that store files are available to delete safely. Try again later.',
+  UNCONFIRMED:
+    'Too few computers that store files could confirm this upload. Keep your own copy, and upload it again later.',
   MAY_BE_STALE: 'Not every computer that stores files could confirm the latest version. Try again later.',
   UNKNOWN_MODEL: 'This model is not available. Choose another model, or ask your operator.',
   'no-node-in-regions':

@@ -3,7 +3,7 @@ import { mkdirSync, readdirSync, readFileSync, utimesSync, writeFileSync } from 
 import { dirname, join } from 'node:path';
 import { expect } from 'chai';
 import { unzipSync } from 'fflate';
-import type { Page } from 'playwright-core';
+import type { Dialog, Page } from 'playwright-core';
 import { admit, eventually, Hosts, must, type Cluster, type Host } from '../live/hosts.ts';
 import { itLong } from '../support/long.ts';
 import { startBrowser, type TestBrowser } from '../viz/support/browser.ts';
@@ -139,7 +139,7 @@ describe("the member page's file list @browser", function () {
     await page.locator('input[multiple]').setInputFiles(photos);
     await see(page, /uploaded, \d+ remaining/);
     expect(await page.getByRole('alert').innerText()).to.contain('Your storage quota is full');
-    expect(await page.innerText('main')).not.to.match(/unfinished|pod-\d/);
+    expect(await page.innerText('main')).not.to.match(/pod-\d/);
     await page.getByLabel('Search by name').fill('.jpg');
     await page.getByLabel('Select all').check();
     await answer('Delete selected');
@@ -188,15 +188,19 @@ describe("the member page's file list @browser", function () {
     await see(page, '1 unconfirmed');
     expect(await answer('Delete folder Docs 2')).to.contain('The list is incomplete');
     await see(page, 'The deletion is incomplete');
+    await see(page, 'to delete safely');
     await page.setViewportSize({ width: 375, height: 740 });
     await checkScreen(page, 'silent-host');
     await barn.start().until(true);
+    const accept = (dialog: Dialog): Promise<void> => dialog.accept();
+    page.on('dialog', accept);
     await eventually('a complete deletion', async () => {
       await press(page, 'Check again');
       await page.getByLabel('Dismiss').waitFor();
       // The certificate may have arrived in an earlier check, while the list was still incomplete.
       return page.getByText(/has confirmed the deletion|The deletion is complete\./).isVisible();
     });
+    page.off('dialog', accept);
   });
 
   it('calls a deletion complete after a host has left, and names that host', async () => {

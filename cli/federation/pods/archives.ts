@@ -27,6 +27,7 @@ import { checkOutput, writeOutput } from '../../terminal/files.ts';
 import { pathInFolder } from './local-disk.ts';
 import { describeEncryptionAndRetention } from './policy-options.ts';
 import { endProgress, printDetails, saveStream, SHOW_PROGRESS, warnOfStaleRead } from './transfers.ts';
+import { confirmDestruction, type YesOption } from '../../terminal/confirm.ts';
 import { UsageError, USAGE, REFUSED } from '../../terminal/usage.ts';
 import { printJson } from '../../terminal/json.ts';
 import { policyToJson } from './pod-json.ts';
@@ -130,12 +131,26 @@ export async function exportArchive(
   return 0;
 }
 
+/** Asks unless the pod is deleted here already, or no host has heard of it. */
+async function confirmImportedDeletion(
+  owner: PodOwner,
+  number: number,
+  file: string,
+  yes: boolean | undefined,
+): Promise<void> {
+  const places = await owner.where(number);
+  if (places.some(({ isDeleted }) => isDeleted)) return;
+  if (places.every(({ isSilent, policyVersion }) => !isSilent && policyVersion === 0)) return;
+  const description = [`${file} records a deletion, so importing it permanently deletes the pod here too.`];
+  await confirmDestruction({ description, yes });
+}
+
 export async function importArchive(
   owner: PodOwner,
   records: PodRecords,
   name: string,
   file: string,
-  { home }: { readonly home?: string },
+  { home, yes }: YesOption & { readonly home?: string },
 ): Promise<number> {
   const { archive } = await readArchiveFile(owner, file);
   const known = records.pods.find(({ number }) => number === archive.number);
@@ -146,6 +161,8 @@ export async function importArchive(
   // Importing the archive of a deleted pod uses no pod name, so there can be no name conflict.
   if (isTaken && archive.contents.kind !== 'none')
     throw GatewayRefused.definitely('NAME_TAKEN', `another pod is already named ${name}`);
+  if (archive.contents.kind === 'none' && archive.ownerId === owner.id)
+    await confirmImportedDeletion(owner, archive.number, file, yes);
   const imported = await importPod(owner, archive, {
     nowMs: Date.now(),
     homeRegion: home ?? null,

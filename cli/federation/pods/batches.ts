@@ -59,7 +59,7 @@ export function reportBatch(
   gaps.forEach(printGap);
   if (unconfirmed.length > 0)
     printError(
-      `No difference was found in ${counted(unconfirmed.length, 'file')}, but a host that may have later versions is unavailable. See pod list.`,
+      `The available hosts have the same contents for ${counted(unconfirmed.length, 'file')}, but another host may know of a later version or a deletion. See pod list.`,
     );
   const quota = fullQuotaOf(stoppedBy);
   if (stoppedBy !== null)

@@ -15,6 +15,7 @@ const FORM_NAMES = ['turtle', 'json-ld', 'n-quads'];
 /** The longest retention period that a policy can express. */
 const MAX_DAYS = 365_000;
 
+const FORCE_DELETION_HELP = 'delete even without a majority of the hosts (erases later writes at the others)';
 const VERSION_HELP = 'version to use, by the start of its hash (see `pod history`)';
 
 interface Where extends JsonOption {
@@ -124,7 +125,7 @@ function addDataCommands(pod: CliCommand): void {
     .examples('pod where diary')
     .action((name: string, where: Where) => run('where', where, name, where.json));
   add(pod, 'delete <name>', 'Delete a pod permanently from all hosts')
-    .option('--force', 'delete it even if no host knows the pod')
+    .option('--force', `${FORCE_DELETION_HELP}, or if no host knows the pod`)
     .examples('pod delete diary')
     .action((name: string, options: Where & { force?: boolean }) =>
       run('delete', options, name, options.force === true),
@@ -136,6 +137,7 @@ function addDataCommands(pod: CliCommand): void {
     'Pods under a legal hold stay. To save a copy first, use `watershed takeout`. To continue after an interruption, repeat the command.',
   )
     .option('--yes', 'do not ask for confirmation')
+    .option('--force', FORCE_DELETION_HELP)
     .option('--json', 'print the result and the certificates as JSON')
     .examples('pod delete-all')
     .action((options: Where) => run('deleteAll', options, options));
@@ -184,6 +186,7 @@ function addFolderCommands(pod: CliCommand): void {
     'The command shows the number and size of the files in the folder and its subfolders, and asks before it deletes them. Local files stay. To continue after an interruption, repeat the command.',
   )
     .option('--yes', 'do not ask for confirmation')
+    .option('--force', FORCE_DELETION_HELP)
     .option('--json', 'print the result and the certificates as JSON')
     .examples('pod delete-folder Photos/2024')
     .action((name: string, options: Where) => run('deleteFolder', options, name, options));
@@ -203,6 +206,7 @@ function addSharingCommands(pod: CliCommand): void {
     .option('--no-encrypt', 'store new contents as plaintext')
     .option('--no-days', 'keep the pod until you delete it')
     .option('--no-hold', 'lift the legal hold')
+    .yesOption('do not ask before a policy that deletes the pod at once')
     .jsonOption('print the current policy as JSON')
     .examples('pod policy diary', 'pod policy diary --encrypt --days 90')
     .action((name: string, options: Where) => run('policy', options, name, options));
@@ -287,6 +291,7 @@ function addArchiveCommands(pod: CliCommand): void {
     'Use this to move a pod, or to store it in a second federation.',
   )
     .option('--home <region>', "new home region (default: the archive's)")
+    .yesOption('do not ask before an archive that records a deletion deletes the pod')
     .examples('pod import diary diary.pod.zip')
     .action((name: string, file: string, options: Where) => run('import', options, name, file, options));
   addOffline(pod, 'show <file>', 'Verify an archive and list its contents')

@@ -12,6 +12,7 @@ import { pathOf, splitPath } from '../../../live/client/file-paths.ts';
 import { openShared } from '../../../live/client/pod-grants.ts';
 import { HALF_RECEIPT_LIMIT, type PodLog } from '../../../live/client/pod-log.ts';
 import { versionsWithPrefix, type PodOwner } from '../../../live/client/pod-owner.ts';
+import { UnconfirmedWrite } from '../../../live/client/pod-quorum.ts';
 import type { PodRecords } from '../../../live/client/pod-records.ts';
 import type { FileDetails, OpenVersion, StoredFile } from '../../../live/client/pod-responses.ts';
 import { mediaTypeOf } from '../../../live/portability/media-types.ts';
@@ -62,6 +63,11 @@ export async function writePod(
       file,
       onHashed,
       ...SHOW_PROGRESS,
+    })
+    .catch((error: unknown) => {
+      // The next write must still replace this version.
+      if (error instanceof UnconfirmedWrite) records.update(pod.number, { vector: [...error.result.vector] });
+      throw error;
     })
     .finally(() => source.close());
   endProgress();

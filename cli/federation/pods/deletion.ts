@@ -5,7 +5,7 @@ import type { PodRecords, RecordedPod } from '../../../live/client/pod-records.t
 import { dateOf } from './access-log.ts';
 import { findExpiry } from './policy-options.ts';
 import { checkPodIsKnown } from '../../connection/owner.ts';
-import { confirm } from '../../terminal/confirm.ts';
+import { confirmDestruction, type YesOption } from '../../terminal/confirm.ts';
 import { printNote } from '../../terminal/lines.ts';
 import { EXIT_TEMPORARY_FAILURE, REFUSED } from '../../terminal/usage.ts';
 import { isoTime, printJson } from '../../terminal/json.ts';
@@ -23,16 +23,18 @@ export async function deletePod(
   const pod = records.find(name);
   if (!isForced)
     checkPodIsKnown(pod, await owner.where(pod.number), ', or use --force if that cluster no longer exists');
-  return sendDeletion(owner, records, pod);
+  return sendDeletion(owner, records, pod, { force: isForced });
 }
 
 async function sendDeletion(
   owner: PodOwner,
   records: PodRecords,
   { name, number }: RecordedPod,
-  json = false,
+  { json = false, force = false },
 ): Promise<number> {
-  const { isCertified, isQualified, missing, by, atWallUs } = await owner.remove(number);
+  const { isCertified, isQualified, missing, by, atWallUs } = await owner.remove(number, undefined, {
+    force,
+  });
   if (isCertified || isQualified)
     records.update(number, { goneWallUs: atWallUs, isQualified: isQualified || null });
   if (json) {
@@ -78,7 +80,7 @@ export async function showCertificate(
   // Query the hosts first. Otherwise a host that recovers between the two queries could make "not deleted" look
   // certain.
   const places = await owner.where(pod.number);
-  if (records.heed(await owner.pods()).has(pod.number)) return sendDeletion(owner, records, pod, json);
+  if (records.heed(await owner.pods()).has(pod.number)) return sendDeletion(owner, records, pod, { json });
   checkPodIsKnown(pod, places);
   const silent = places.filter(({ isSilent }) => isSilent).map(({ host }) => host);
   if (json)
@@ -98,14 +100,18 @@ export async function showCertificate(
   return REFUSED;
 }
 
-/** Asks before a policy deletes the pod at once, as `--days 30` does to an older pod. Without a terminal, only warns. */
-export async function confirmExpiry(name: string, terms: PolicyTerms): Promise<boolean> {
-  if (findExpiry(terms) === null) return true;
-  return confirm({
-    description: [
-      `${name} was created ${dateOf(terms.sinceWallUs)},`,
-      'so this policy deletes it now, permanently.',
-    ],
-    canAsk: process.stdin.isTTY === true,
-  });
+/** Treats a policy that deletes the pod at once, as `--days 30` does to an older pod, like a deletion. */
+export async function confirmExpiry(
+  owner: PodOwner,
+  name: string,
+  terms: PolicyTerms,
+  { yes }: YesOption,
+): Promise<void> {
+  if (findExpiry(terms) === null) return;
+  const description = [
+    `${name} was created ${dateOf(terms.sinceWallUs)},`,
+    'so this policy deletes it now, permanently.',
+  ];
+  await confirmDestruction({ description, yes });
+  await owner.checkDeletable(terms.number);
 }

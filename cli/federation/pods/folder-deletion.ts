@@ -21,6 +21,7 @@ import { counted, formatBytes } from '../../../formats/quantity-text.ts';
 export interface DeletionOptions {
   readonly json?: boolean;
   readonly yes?: boolean;
+  readonly force?: boolean;
 }
 
 export async function deleteFolder(
@@ -40,7 +41,9 @@ export async function deleteFolder(
     `This permanently deletes ${counted(countLiving(folder), 'file')} (${formatBytes(folder.usedBytes)}) in ${name}.`,
   ];
   if (!(await confirmDeletion(folder, description, options))) return REFUSED;
-  const result = await withBatchProgress((progress) => deleteLibrary(owner, records, folder, progress));
+  const result = await withBatchProgress((progress) =>
+    deleteLibrary(owner, records, folder, { ...progress, force: options.force === true }),
+  );
   return reportDeletion(result, 'file', options);
 }
 
@@ -59,7 +62,7 @@ export async function deleteAllPods(
   ];
   if (!options.yes && !(await confirmDeletion(listed, description, options))) return REFUSED;
   const result = await withBatchProgress((progress) =>
-    deleteLibrary(owner, records, { ...listed, pods }, progress),
+    deleteLibrary(owner, records, { ...listed, pods }, { ...progress, force: options.force === true }),
   );
   // Scripts can rely on this command's success to mean that no former host has a copy either.
   const error = new Error('this host has left the cluster, and may still have copies');

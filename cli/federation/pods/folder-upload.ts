@@ -84,7 +84,7 @@ async function checkWritten(
 function printWarnings({ fragileCount, otherPolicyCount }: FolderUpload, { silentHosts }: Library): void {
   if (silentHosts.length > 0)
     printError(
-      `Warning: no answer from ${silentHosts.join(', ')}. Files may have been changed or deleted there, so repeat the upload when all hosts are back.`,
+      `Warning: no answer from ${silentHosts.join(', ')}. A file that was also changed there will have concurrent versions.`,
     );
   if (fragileCount > 0)
     printError(

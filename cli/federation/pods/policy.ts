@@ -15,7 +15,8 @@ import {
 } from './policy-options.ts';
 import { endProgress, SHOW_PROGRESS, warnOfStaleRead } from './transfers.ts';
 import { checkPodIsKnown } from '../../connection/owner.ts';
-import { EXIT_TEMPORARY_FAILURE, REFUSED } from '../../terminal/usage.ts';
+import { EXIT_TEMPORARY_FAILURE } from '../../terminal/usage.ts';
+import type { YesOption } from '../../terminal/confirm.ts';
 import { printJson, refuseJson, type JsonOption } from '../../terminal/json.ts';
 import { policyToJson } from './pod-json.ts';
 
@@ -27,7 +28,7 @@ export async function showOrSetPolicy(
   owner: PodOwner,
   records: PodRecords,
   name: string,
-  options: PolicyOptions & JsonOption,
+  options: PolicyOptions & JsonOption & YesOption,
 ): Promise<number> {
   if (hasPolicyOptions(options)) refuseJson(options, 'options that change the policy');
   const pod = records.find(name);
@@ -52,7 +53,7 @@ export async function showOrSetPolicy(
   const home = options.home ?? terms.homeRegion;
   const places = policyOf(home, options, terms.policy);
   const next = owner.signPolicy(pod.number, terms.version + 1, home, places, terms.sinceWallUs);
-  if (!(await confirmExpiry(name, next.terms))) return REFUSED;
+  await confirmExpiry(owner, name, next.terms, options);
   let open = placed.filter(({ isOpen }) => isOpen).map(({ host }) => host);
   const isHolding = places.retention.legalHold && !terms.policy.retention.legalHold;
   if (open.length > 0 && isHolding && places.encryptionRequired && terms.policy.encryptionRequired) {

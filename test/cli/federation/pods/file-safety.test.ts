@@ -100,14 +100,19 @@ describe("a member's files on two devices", function () {
     expect(await readStored(owner, 'thesis')).to.deep.equal(['a week of work']);
   });
 
-  it('a file above the limit for one pod leaves no pod without a file', async () => {
-    const { laptop } = await cluster.addMember();
+  it('a refused file spares the pod in which another device is storing the same path', async () => {
+    const member = await cluster.addMember();
+    const { owner, laptop, desktop } = member;
+    const other = new FolderUpload(owner, await list(member), PLAN);
     laptop.edit('video', 'v'.repeat(600_000));
     const { code, output } = await laptop.upload();
     expect(output).to.include('500000 bytes');
     expect(code).to.equal(1);
-    const { pods } = JSON.parse((await laptop.pod('list', '--json')).out);
-    expect(pods.filter(({ fileState }: { fileState: string }) => fileState === 'empty')).to.deep.equal([]);
+    desktop.edit('video', 'trailer');
+    const [file] = scanFolder(desktop.folder, 'Docs', desktop.key).files;
+    expect(await other.store(file, {})).to.equal('copied');
+    expect(await readStored(owner, 'video')).to.deep.equal(['trailer']);
+    expect(await owner.pods()).to.have.length(1);
   });
 
   it('a copy of a key folder has seen nothing, so it replaces only older files', async () => {
@@ -255,7 +260,7 @@ describe("a member's files on two devices", function () {
 
   it('R6.1-13: no command reports success that a silent host could change', () => checkSilentHost(cluster));
 
-  it('a full quota is named, stops the upload, and leaves no pod without a file', async () => {
+  it('a full quota is named, stops the upload, and deletes nothing', async () => {
     const { laptop } = await cluster.addMember();
     for (let i = 0; i < 20; i++) laptop.edit(`photo-${i}`, 'p'.repeat(400_000));
     for (let attempt = 0; attempt < 2; attempt++) {
@@ -267,9 +272,12 @@ describe("a member's files on two devices", function () {
       expect(code).to.equal(1);
     }
     const { pods, usedBytes } = JSON.parse((await laptop.pod('list', '--json')).out);
-    for (const pod of pods) expect(pod).to.include({ fileState: 'stored' });
+    const count = (state: string): number =>
+      pods.filter(({ fileState }: { fileState: string }) => fileState === state).length;
+    expect(count('stored') + count('empty')).to.equal(pods.length);
+    expect(count('empty'), 'a repeated upload reuses its empty pods').to.be.at.most(5);
     expect(usedBytes)
-      .to.equal(pods.length * 400_000)
+      .to.equal(count('stored') * 400_000)
       .and.be.above(0);
     const status = await cli('node', 'status', cluster.podHosts[0]!.folder);
     expect(status.output)

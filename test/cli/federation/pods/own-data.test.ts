@@ -15,7 +15,7 @@ describe("a member's own data on the command line", function () {
   this.timeout(240_000);
   let hosts: Hosts, gate: Host, store: Host, asAnn: string[], asBo: string[];
   const at = (path: string): string => join(hosts.root, path);
-  const deleteAll = () => cli('pod', 'delete-all', '--yes', '--json', ...asAnn);
+  const deleteAll = (...flags: string[]) => cli('pod', 'delete-all', '--yes', '--json', ...flags, ...asAnn);
   const read = (path: string): string => readFileSync(at(path), 'utf8');
 
   async function write(name: string, contents: string | Buffer, as = asAnn): Promise<void> {
@@ -134,11 +134,13 @@ describe("a member's own data on the command line", function () {
     expect(output).to.contain('add --yes');
   });
 
-  itLong('is deleted while a host is down, which the result names', async () => {
+  itLong('is deleted with --force while one of two hosts is down, which the result names', async () => {
     // An earlier test may have deleted this file already.
     await cli('pod', 'delete', 'Old/letter', ...asAnn);
     await store.stop();
-    const first = await deleteAll();
+    const refused = await deleteAll();
+    expect([refused.code, JSON.parse(refused.out).deleted], refused.output).to.deep.equal([75, 0]);
+    const first = await deleteAll('--force');
     expect(first.code, first.output).to.equal(75);
     expect(JSON.parse(first.out)).to.deep.include({
       isComplete: false,

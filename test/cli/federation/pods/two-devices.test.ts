@@ -32,8 +32,6 @@ class TwoDevices {
   private readonly owed = new Map<string, Stored>();
   /** By local path, the texts that may be the last that it had in common with the hosts. Null stands for none. */
   private readonly shared = new Map<string, (string | null)[]>();
-  /** The pods whose deletion a stopped host may have missed. */
-  private readonly doomed = new Set<number>();
   private readonly damaged = new Set<string>();
 
   constructor(cluster: FileCluster, member: Member, seed: number) {
@@ -120,7 +118,7 @@ class TwoDevices {
       const version = stored.find((one) => one.text === text) ?? expect.fail(`${text.trim()} is not stored`);
       await this.expectReadable(version);
       this.damaged.delete(text);
-      if (!this.doomed.has(version.number)) this.owed.set(text, version);
+      this.owed.set(text, version);
     }
   }
 
@@ -147,10 +145,8 @@ class TwoDevices {
 
   private async deleteFolder(device: Device, folder: string): Promise<void> {
     const isInside = ({ path }: Stored): boolean => path.startsWith(folder);
-    for (const { text, number } of [...(await this.observe()), ...this.owed.values()].filter(isInside)) {
+    for (const { text } of [...(await this.observe()), ...this.owed.values()].filter(isInside))
       this.owed.delete(text);
-      this.doomed.add(number);
-    }
     const { code } = this.note(
       device,
       `delete /${folder}`,

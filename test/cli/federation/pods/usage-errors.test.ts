@@ -112,7 +112,9 @@ describeLong('watershed pod after user mistakes', function () {
       Buffer.from('old'),
     );
     run(`export aged ${here}`);
-    expect(run(`policy aged --days 30 ${here}`)).to.contain('deletes it now');
+    expect(run(`policy aged --days 30 ${here}`)).to.match(/^64 [^]*deletes it now[^]*add --yes/);
+    expect(run(`read aged ${here}`)).to.equal('0 old');
+    expect(run(`policy aged --days 30 --yes ${here}`)).to.contain('deletes it now');
     expect(run(`list ${here}`)).to.match(/aged {2}expired/);
     expect(run(`import aged aged.pod.zip ${there}`)).to.match(/^0/);
     expect(run(`read aged ${there}`)).to.equal('0 old');
@@ -137,7 +139,7 @@ describeLong('watershed pod after user mistakes', function () {
 
   it('a cluster that does not store a pod refuses to delete, certify or change it', () => {
     begin('only');
-    for (const verb of ['delete only', 'certificate only', 'policy only --hold', 'withdraw only'])
+    for (const verb of ['delete only', 'certificate only', 'policy only --hold', 'unshare only'])
       expect(run(`${verb} ${there}`), verb).to.match(/^1 .*no pod host of other knows only/);
     const { pid } = federation.nodes[1]!;
     run(`create far --home eu/fr ${there}`);
@@ -161,6 +163,17 @@ describeLong('watershed pod after user mistakes', function () {
     expect(run(`import again moved.pod.zip ${there}`)).to.match(/^0 again: .* written/);
     expect(run(`create again --home eu/fr ${there}`)).to.match(/^1 NAME_TAKEN/);
     expect(run(`read again ${there}`)).to.equal('0 moved');
+  });
+
+  it('an archive that records a deletion deletes the pod only with --yes', () => {
+    begin('twin');
+    run(`export twin ${here}`);
+    run(`import twin twin.pod.zip ${there}`);
+    run(`delete twin ${here}`);
+    expect(run(`export twin gone.zip ${here}`)).to.match(/^0/);
+    expect(run(`import twin gone.zip ${there}`)).to.match(/^64 [^]*records a deletion[^]*add --yes/);
+    expect(run(`read twin ${there}`)).to.equal('0 twin');
+    expect(run(`import twin gone.zip --yes ${there}`)).to.match(/^0 twin is now deleted here too/);
   });
 
   it('exports an overwritten version that a legal hold has preserved', () => {

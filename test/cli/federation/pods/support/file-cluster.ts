@@ -87,13 +87,13 @@ export class FileCluster {
   readonly hosts = new Hosts();
   readonly podHosts: Host[] = [];
   gateway!: Host;
-  private operator = '';
+  operator = '';
   private memberCount = 0;
 
   /** @param prepare runs for each pod host before its first start */
-  async form(prepare?: (host: Host) => void): Promise<void> {
+  async form(prepare?: (host: Host) => void, names = ['paris', 'lyon']): Promise<void> {
     this.gateway = await this.hosts.init('hall', 'gateway,index');
-    for (const name of ['paris', 'lyon']) {
+    for (const name of names) {
       this.podHosts.push(await this.hosts.init(name, 'pod-host', '--pod-storage', '5MB'));
       prepare?.(this.podHosts.at(-1)!);
     }
@@ -128,6 +128,13 @@ export class FileCluster {
         `${host.name} is ready`,
         async () => (await reportOf(host)).readiness?.isReady === true,
       );
+  }
+
+  /** Stops all other pod hosts first, so that these learn nothing from them. */
+  async runOnly(owner: PodOwner, ...hosts: Host[]): Promise<void> {
+    await Promise.all(this.running.filter((host) => !hosts.includes(host)).map((host) => host.stop()));
+    for (const host of hosts) if (host.process === null) host.start();
+    await this.untilAnswering(owner);
   }
 
   async untilAnswering(owner: PodOwner): Promise<void> {
