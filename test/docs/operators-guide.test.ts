@@ -386,10 +386,10 @@ describeLong("a cooperative's first 400 days @browser @ollama", function () {
     await year.expectOutage(chat, /europe\/chat.*berlin/);
     await year.run('Ann', 'watershed trust revoke berlin');
     year.open('Stolen node key');
-    await year.step('--remove-node', 'vote', 'vote');
+    expect((await year.take('--remove-node')(1)).output).to.match(/contents of 1\s+pod[^]*--lose-data/);
+    await year.run('Ann', "watershed propose 'Remove berlin' --remove-node berlin --lose-data");
+    await year.step('vote', 'vote');
     await year.until('decisions', /passed +Remove berlin/);
-    const remedy = await year.expectProblem('paris', /Remove berlin/);
-    await propose('Confirm the removal of berlin', /--confirm \d+/.exec(remedy)![0]);
 
     await addNode('Host C', 'bonn', '--region eu/de --address 192.0.2.3 --roles index,compute,pod-host');
     await year.run('Cy', 'watershed appoint bonn');
@@ -399,8 +399,6 @@ describeLong("a cooperative's first 400 days @browser @ollama", function () {
       `${commandIn(advice, 'model publish')} ./chat-model --name europe/chat --regions eu --node bonn`,
     );
     await year.run('Host C', commandIn(advice, 'model pull').replace('DIR', './bonn'));
-    await year.skip(8);
-    await passed('Confirm the removal of berlin');
     await year.liveUntil(340);
   });
 
@@ -412,15 +410,12 @@ describeLong("a cooperative's first 400 days @browser @ollama", function () {
     expect((await year.quoted('Ann', 'watershed pod list')).out).to.match(/letters.*no contents are stored/s);
   });
 
-  it('an operator with a stolen key is removed, and the removal is confirmed', async () => {
+  it('an operator with a stolen key is removed', async () => {
     await year.liveUntil(year.day + 1);
     year.open('Stolen operator key');
     await year.step('propose', 'vote', 'vote');
     await year.until('decisions', /passed +Remove Cy/);
-    set('NUMBER', /--confirm (\d+)/.exec(await year.expectProblem('paris', /Remove Cy/))![1]!);
-    await year.step('renewal', 'renewal', '--confirm', 'vote', 'vote');
-    await year.skip(8);
-    await passed('Confirm the removal of Cy');
+    await year.step('renewal', 'renewal');
   });
 
   it('members are served on day 400, and the removed key stays out', async () => {

@@ -81,7 +81,7 @@ export const POLICY_ROUTES: Groups = {
     'GET /v1/decisions':
       "Returns the decision log and the settings in force. The council's log is under `council`.",
     'GET /v1/trust':
-      "Lists the attestors, publishers and auditors, and each node's rulings and attestations. An index node adds the current [trust levels](trust.md) and vouches. `?without=ID,ID` adds the effects of a `removal`.",
+      "Lists the attestors, publishers and auditors, and each node's rulings and attestations. An index node adds the current [trust levels](trust.md) and vouches. For operators, `?without=ID,ID` adds the effects of a `removal`, assuming that the nodes in `pending=ID,ID` go too.",
     'POST /v1/vouches': 'Makes this node vouch for another, or withdraw its vouch.',
     'GET /v1/models':
       "Lists the published models in this node's registry, with their versions and download progress. `?routes=true` adds whether each model can be routed. A node without a registry returns 404.",

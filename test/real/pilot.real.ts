@@ -358,10 +358,8 @@ describe("the operator's guide @ollama", function () {
   it('removes an operator and a node', async () => {
     await checkRoutes(false);
     await steps('propose', 'vote', 'vote');
-    await until(take('decisions'), /passed +Remove Cy/);
+    await until(take('decisions'), /passed +Remove Cy[^]*permanent/);
     await steps('renewal', 'renewal');
-    await step('--confirm', { NUMBER: '2' });
-    await steps('vote', 'vote');
     await steps('--remove-node', 'vote', 'vote');
     await until(take('decisions'), /passed +Remove berlin/);
   });

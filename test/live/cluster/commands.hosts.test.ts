@@ -216,7 +216,7 @@ describe('a cluster of separately configured nodes', function () {
 
   it('expels a node by an emergency decision, and does not let it apply again', async () => {
     await answered(LOCAL);
-    expect(await decide(2, [bo, cy], '--remove-node', 'lyon'))
+    expect(await decide(2, [bo, cy], '--remove-node', 'lyon', '--temporary'))
       .to.contain('france/lyon is no longer a member')
       .and.contain('lapses after 30d');
     await eventually('no answer', async () => (await ask(LOCAL)).code !== 0);

@@ -75,21 +75,19 @@ describe("the advice on a pilot's first day", function () {
   describe('for co-founders', () => {
     const keys = { Bo: join(hosts.root, 'bo'), Cy: join(hosts.root, 'cy') };
 
-    itLong("says at each step to reverse an applicant's account", async () => {
+    itLong('accepts applications without accounts, and chooses a free validator for each', async () => {
       for (const name of ['lyon', 'berlin']) await admit(cluster, (await hosts.init(name, 'index')).start());
       const waived = '--rule membership.endsEarly=yes --rule membership.probation=0s';
       await eventually('the charter', async () => {
         const { output } = await run(`cluster sign --approve charter --validator paris ${waived}`);
         expect(output).to.contain('in force');
       });
-      const outputs: string[] = [];
       for (const [name, key] of Object.entries(keys)) {
-        const created = await must('cluster', 'key', key);
-        const subscribed = await run(`ledger subscribe ${/watershed-operator:\S+/.exec(created.out)![0]}`);
-        const applied = await runAs(key, `apply ${name}.json --name ${name}`);
-        outputs.push(created.output, subscribed.output, applied.output);
+        await runAs(key, `apply ${name}.json --name ${name} --validator lyon`);
+        await runAs(key, `apply ${name}-free.json --name ${name}`);
       }
-      for (const output of outputs) expect(output).to.match(/fees.* watershed ledger reverse/);
+      const tooMany = await run('propose Free --admit Bo-free.json --admit Cy-free.json --threshold 4');
+      expect(tooMany.output).to.contain('requires 4 signatures, but leaves only 3');
     });
 
     itLong('gives a working command if two applicants have the same validator', async () => {

@@ -155,7 +155,7 @@ describe('deadlines and renewals on shifted clocks', function () {
     await expectLevels({ gpu: 'peer', old: 'peer' });
     await run(cy, 'trust attest gpu --level verified');
     await decide(1, `--attestor ${readIdentity(deputy).id}=on --track emergency`);
-    await decide(2, '--remove 3 --track emergency');
+    await decide(2, '--remove 3 --track emergency --temporary');
     await run(deputy, 'trust attest old --level community');
     for (const key of [ann, bo])
       expect(await renew(key)).to.match(
@@ -175,7 +175,7 @@ describe('deadlines and renewals on shifted clocks', function () {
   it('reports a removal that has lapsed, until it is repeated and confirmed', async () => {
     await goToDay(222);
     await expectProblems([/^warning: The unconfirmed decision 2 .* expired.*--track emergency/]);
-    await decide(4, '--remove 3 --track emergency');
+    await decide(4, '--remove 3 --track emergency --temporary');
     await decide(5, '--threshold 2');
     await decide(6, '--confirm 4');
     await expectProblems([]);

@@ -77,7 +77,12 @@ describe('the diagnosis of node status', () => {
   it('advises a refused node to stop, instead of leading it to a reset', () => {
     const members: ProbedMember[] = [{ ...withClocks(0).members![0], state: 'dead', isRefusing: true }];
     const problems = [error('replicas', 'No majority.', 'Run reset-majority.')];
-    const report = { readiness: null, staleSettings: [], service: { problems } } as unknown as NodeReport;
+    const report = {
+      readiness: null,
+      staleSettings: [],
+      pods: null,
+      service: { problems },
+    } as unknown as NodeReport;
     const [first, ...others] = groupByCause(diagnose({ ...HEALTHY, members, report, isKeyExposed: true }));
     expect(first.effects).to.include('No majority.');
     expect(first.remedy).to.match(/Next step: .*stop it and erase its folder/);

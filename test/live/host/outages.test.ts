@@ -36,6 +36,17 @@ describe('the problems of unreachable nodes', () => {
     expect(remedy).to.match(/: watershed propose Remove --remove-node a017$/);
   });
 
+  it('name the loss of files in the command that they print', () => {
+    const remedyWith = (removal: Partial<RemovalSteps>) =>
+      explain(['lyon'], [], { irreplaceable: ['lyon'], ...removal })[0].remedy;
+    const proposal = { id: 'abcd', nodes: ['lyon'] };
+    expect(remedyWith({})).to.match(
+      /gives up the files.*: watershed propose Remove --remove-node lyon --lose-data$/,
+    );
+    expect(remedyWith({ proposals: [proposal] })).to.match(/vote abcd yes --lose-data$/);
+    expect(remedyWith({ proposals: [{ ...proposal, losesData: true }] })).to.match(/vote abcd yes$/);
+  });
+
   it('recommend no vote on a proposal that also removes a running node', () => {
     const remedyWith = (nodes: string[]) =>
       explain(['lyon'], [], { proposals: [{ id: 'abcd', nodes }] })[0].remedy;

@@ -169,8 +169,6 @@ describe('node status in a cluster that fails its members', function () {
     );
     await must('node', 'reset-majority', paris.folder, '--yes');
     await eventually('the removal', async () => follow(town, await reports(paris, /town\/lyon at/)));
-    const { remedy } = await reports(paris, /unconfirmed decision/);
-    await run(town, 'propose', 'Confirm', '--confirm', /--confirm (\d+)/.exec(remedy)![1]);
     await isHealthy(paris);
   });
 });

@@ -1,0 +1,79 @@
+import { join } from 'node:path';
+import { expect } from 'chai';
+import { statusOf } from '../../../live/host/status.ts';
+import { itLong } from '../../support/long.ts';
+import { admit, cli, eventually, Hosts, must, type Cluster, type Host, type Ran } from '../hosts.ts';
+
+describe('the removal of pod hosts that have the last replicas', function () {
+  this.timeout(240_000).bail(true);
+  const hosts = new Hosts();
+  let cluster: Cluster;
+  let paris: Host, berlin: Host, bonn: Host;
+  after(() => hosts.close());
+
+  const asOperator = (...words: string[]): Promise<Ran> =>
+    cli(...words, '--key', cluster.keys[0], ...paris.gateway);
+  const asOwner = (at: Host, ...words: string[]): Promise<Ran> =>
+    eventually(words.join(' '), () => must(...words, '--owner', cluster.keys[0], ...at.gateway));
+  const remove = (title: string, ...words: string[]): Promise<Ran> =>
+    asOperator('propose', title, '--yes', '--remove-node', ...words);
+  const expectRefusal = ({ code, output }: Ran): void => {
+    expect(output).to.contain('may lose the contents of 1 pod that').and.contain('--lose-data');
+    expect(code).to.equal(1);
+  };
+  const expectSuccess = ({ code, output }: Ran): void => void expect(code, output).to.equal(0);
+
+  async function pass(title: string, ...flags: string[]): Promise<void> {
+    expectSuccess(await asOperator('vote', title, 'yes', '--yes', ...flags));
+    await eventually(title, async () =>
+      expect((await asOperator('decisions')).output).to.match(new RegExp(`passed +${title}`)),
+    );
+  }
+
+  itLong('R8.2-13: is refused until the file has moved, and ignores a pod without contents', async () => {
+    paris = await hosts.init('paris', 'gateway,index,pod-host');
+    berlin = await hosts.init('berlin', 'gateway,pod-host', '--region', 'eu/de');
+    cluster = await hosts.form('town', [paris, berlin]);
+    const rules = ['--rule', 'membership.endsEarly=yes'];
+    expectSuccess(
+      await asOperator('cluster', 'sign', '--approve', 'charter', '--validator', 'paris', ...rules),
+    );
+    for (const pod of ['letters', 'empty']) await asOwner(berlin, 'pod', 'create', pod, '--home', 'eu/de');
+    await asOwner(berlin, 'pod', 'write', 'letters', paris.ca);
+    expectRefusal(await remove('Berlin', 'berlin'));
+
+    bonn = await hosts.init('bonn', 'pod-host', '--region', 'eu/de');
+    await admit(cluster, bonn);
+    await eventually('the move', async () => expectSuccess(await remove('Berlin', 'berlin')));
+    expect((await asOwner(paris, 'pod', 'where', 'letters')).output).to.match(/bonn +eu\/de +1 version/);
+  });
+
+  itLong('counts the hosts of one proposal, and those of open proposals, together', async () => {
+    expectRefusal(await remove('Both', 'berlin', '--remove-node', 'bonn'));
+    expectRefusal(await remove('Bonn', 'bonn'));
+    await pass('Berlin');
+    await berlin.stop();
+  });
+
+  itLong('knows the files of a dead host, whose loss the command in the status names', async () => {
+    await bonn.stop('SIGKILL');
+    await eventually('the failure detection', async () =>
+      expect((await statusOf(paris.folder)).members.find(({ name }) => name === 'town/bonn')?.state).to.equal(
+        'dead',
+      ),
+    );
+    expectRefusal(await remove('Bonn', 'bonn'));
+    await eventually('the status', async () =>
+      expect((await statusOf(paris.folder)).service?.removal?.irreplaceable).to.have.length(1),
+    );
+    expectSuccess(await remove('Bonn', 'bonn', '--lose-data'));
+    await pass('Bonn');
+  });
+
+  itLong('is undone by a readmission, which brings the file back', async () => {
+    expectSuccess(await asOperator('propose', 'Return', '--readmit-node', 'bonn'));
+    await pass('Return');
+    bonn.start();
+    await asOwner(paris, 'pod', 'read', 'letters', '--out', join(hosts.root, 'letters.txt'));
+  });
+});
