@@ -6,7 +6,7 @@ import { expect } from 'chai';
 import { checkUserPort } from '../../../live/http/access/user-listener.ts';
 import type { LiveConfig } from '../../../live/node/config.ts';
 import { itLong } from '../../support/long.ts';
-import { admit, cli, eventually, Hosts, must, type Cluster, type Host } from '../hosts.ts';
+import { admit, cli, eventually, Hosts, type Cluster, type Host } from '../hosts.ts';
 import { ScriptedServer } from '../upstream/scripted-server.ts';
 
 /** The tests share one cluster, and each builds on the one before. */

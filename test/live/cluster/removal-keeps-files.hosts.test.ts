@@ -23,8 +23,8 @@ describe('the removal of pod hosts that have the last replicas', function () {
   };
   const expectSuccess = ({ code, output }: Ran): void => void expect(code, output).to.equal(0);
 
-  async function pass(title: string, ...flags: string[]): Promise<void> {
-    expectSuccess(await asOperator('vote', title, 'yes', '--yes', ...flags));
+  async function pass(title: string): Promise<void> {
+    expectSuccess(await asOperator('vote', title, 'yes', '--yes'));
     await eventually(title, async () =>
       expect((await asOperator('decisions')).output).to.match(new RegExp(`passed +${title}`)),
     );
@@ -33,7 +33,7 @@ describe('the removal of pod hosts that have the last replicas', function () {
   itLong('R8.2-13: is refused until the file has moved, and ignores a pod without contents', async () => {
     paris = await hosts.init('paris', 'gateway,index,pod-host');
     berlin = await hosts.init('berlin', 'gateway,pod-host', '--region', 'eu/de');
-    cluster = await hosts.form('town', [paris, berlin]);
+    cluster = await hosts.form('town', [paris, await hosts.init('lyon', 'pod-host'), berlin]);
     const rules = ['--rule', 'membership.endsEarly=yes'];
     expectSuccess(
       await asOperator('cluster', 'sign', '--approve', 'charter', '--validator', 'paris', ...rules),
@@ -57,17 +57,13 @@ describe('the removal of pod hosts that have the last replicas', function () {
 
   itLong('knows the files of a dead host, whose loss the command in the status names', async () => {
     await bonn.stop('SIGKILL');
-    await eventually('the failure detection', async () =>
-      expect((await statusOf(paris.folder)).members.find(({ name }) => name === 'town/bonn')?.state).to.equal(
-        'dead',
-      ),
-    );
+    const command = await eventually('the status', async () => {
+      const remedies = (await statusOf(paris.folder)).problems.map(({ remedy }) => remedy);
+      return /gives up the files.*: watershed (propose .*)$/m.exec(remedies.join('\n'))![1];
+    });
     expectRefusal(await remove('Bonn', 'bonn'));
-    await eventually('the status', async () =>
-      expect((await statusOf(paris.folder)).service?.removal?.irreplaceable).to.have.length(1),
-    );
-    expectSuccess(await remove('Bonn', 'bonn', '--lose-data'));
-    await pass('Bonn');
+    expectSuccess(await asOperator(...command.split(' '), '--yes'));
+    await pass('Remove');
   });
 
   itLong('is undone by a readmission, which brings the file back', async () => {

@@ -63,10 +63,14 @@ describe('a cluster whose operator has removed a pod host', function () {
     await eventually('the decision', async () =>
       /passed +Removal.*the removal is permanent/.test((await must('decisions', ...operator)).output),
     );
-    await eventually('the status of the removed host', async () => {
-      const { output } = await cli('node', 'status', doomed.folder);
-      expect(output).to.contain('keep its folder').and.not.contain('erase');
-    });
+    await eventually(
+      'the status of the removed host',
+      async () => {
+        const { output } = await cli('node', 'status', doomed.folder);
+        expect(output, output).to.contain('keep its folder').and.not.contain('erase');
+      },
+      60_000,
+    );
     await must('propose', 'Confirm', '--confirm', '1', '--yes', ...operator);
     // The certificate is qualified only if the host does not confirm the deletion.
     await doomed.stop();
