@@ -2,8 +2,6 @@
 import type { LedgerDocument } from '../../core/economy/ledger/documents.ts';
 import { subscriberOf } from '../../core/economy/ledger/records.ts';
 import type { Peer } from '../../core/kernel/peers.ts';
-import { TEMPORARY_REFUSAL } from '../../live/base/call-outcome.ts';
-import { CallFailed } from '../../live/client/caller.ts';
 import {
   namesIn,
   podScopeOf,
@@ -14,28 +12,10 @@ import {
 import { confirmDestruction, requireConfirmation, type YesOption } from '../terminal/confirm.ts';
 import { describeAct } from './act-text.ts';
 import { readInventory } from './inventory.ts';
-import { rowsOf } from './ledger-accounts.ts';
-import { signAndSubmit, type OutOptions, type Session } from './ledger-entry.ts';
+import { findBalance } from './balances.ts';
+import type { OutOptions, Session } from './ledger-entry.ts';
+import { signAndSubmit } from './sign-entry.ts';
 import { ignoreFailedCall } from './measure-delivery.ts';
-
-/** Returns null if a gateway may know of further charges or refunds, or the session was opened without charges. */
-export function findBalance(session: Session, account: Peer): number | null {
-  const { ledger, ids } = session;
-  if (ledger.silent.length > 0 || ledger.incomplete !== null) return null;
-  return rowsOf(session, ledger.wallUs).find(({ id }) => id === ids.idOf(account))?.balanceMicros ?? null;
-}
-
-/** Returns an account's balance. Throws if a gateway may know of further charges or refunds. */
-export function requireBalance(session: Session, account: Peer): number {
-  const { ledger } = session;
-  const balanceMicros = findBalance(session, account);
-  if (balanceMicros !== null) return balanceMicros;
-  const gap = ledger.silent.length > 0 ? `${ledger.silent.join(', ')} did not answer` : ledger.incomplete;
-  throw new CallFailed(
-    `the balance may be incomplete, so no credit was moved: ${gap ?? 'no gateway reported its charges'}; retry when all gateways run`,
-    TEMPORARY_REFUSAL,
-  );
-}
 
 /** Returns null if no pod host answers, which must not prevent the act. */
 export async function readPodTotals(

@@ -7,7 +7,7 @@ import {
   type Tariff,
   type Subscription,
 } from '../../core/economy/ledger/documents.ts';
-import { nameOf } from '../../core/economy/ledger/names.ts';
+import { nameOf, nameOfDocument } from '../../core/economy/ledger/names.ts';
 import { isAccountClosure } from '../../core/economy/ledger/records.ts';
 import type { Peer, Pure } from '../../core/kernel/peers.ts';
 import { NEVER_US } from '../../core/kernel/time.ts';
@@ -22,7 +22,8 @@ import { isMemo } from '../../core/economy/ledger/memos.ts';
 import { counted } from '../../formats/quantity-text.ts';
 
 export interface Reader {
-  readonly ledger: Pick<LedgerReport, 'documents' | 'tariffs' | 'wallUs'>;
+  readonly ledger: Pick<LedgerReport, 'documents' | 'tariffs' | 'wallUs'> &
+    Partial<Pick<LedgerReport, 'records'>>;
   readonly ids: Pure;
   readonly names?: ReadonlyMap<Peer, string>;
 }
@@ -108,8 +109,11 @@ function describeMeasure(session: Reader, action: LedgerEntry<MeasureKind>): str
       return [`API key ${escapeControls(entryId(action.key))} of ${whom} revoked ${note}`];
     case 'refund': {
       const amount = formatAmount(action.micros, currencyOf(ledger));
-      if (action.to === null) return [`${amount} refunded to ${whom} ${note}`];
-      return [`${amount} moved from ${whom} to ${labelOf(session, ids.peerOf(action.to))} ${note}`];
+      const move =
+        action.to === null
+          ? `refunded to ${whom}`
+          : `moved from ${whom} to ${labelOf(session, ids.peerOf(action.to))}`;
+      return [`${amount} ${move} ${note}`, ...describeCut(session, action)];
     }
     case 'notice':
       return [
@@ -122,4 +126,14 @@ function describeMeasure(session: Reader, action: LedgerEntry<MeasureKind>): str
         ...(action.overridesLock ? ['It applies although a lock prevented the export.'] : []),
       ];
   }
+}
+
+function describeCut({ ledger, ids }: Reader, refund: LedgerEntry<'refund'>): string[] {
+  const { records } = ledger;
+  const name = nameOfDocument(ids, refund);
+  if (!records || !ledger.documents.has(name) || records.reversed?.has(name)) return [];
+  const micros = records.refunds?.find((one) => one.name === name)?.micros ?? 0;
+  if (micros === refund.micros) return [];
+  const part = micros === 0 ? 'None of it' : `Only ${formatAmount(micros, currencyOf(ledger))}`;
+  return [`${part} counts, because another refund or transfer has used the same credit.`];
 }

@@ -1,9 +1,11 @@
 /** `watershed ledger reverse`: enters a signed counter-entry for a mistaken ledger entry. */
 import { type LedgerDocument, ledgerDocumentShape } from '../../core/economy/ledger/documents.ts';
 import { isReversible, reversalOf } from '../../core/economy/ledger/records.ts';
+import { CallFailed } from '../../live/client/caller.ts';
 import { checkLength } from './bank-reference.ts';
 import type { ClusterOptions } from '../connection/cluster-client.ts';
-import { signAndSubmit, withLedger, type OutOptions, type Session } from './ledger-entry.ts';
+import { withLedger, type OutOptions, type Session } from './ledger-entry.ts';
+import { signAndSubmit } from './sign-entry.ts';
 import { describeDocument, entryId } from './ledger-format.ts';
 import { escapeControls, printLine } from '../terminal/lines.ts';
 import { UsageError } from '../terminal/usage.ts';
@@ -34,12 +36,15 @@ export function reverseEntry(id: string | undefined, options: ReverseOptions): P
           ? `no entry has the id ${id}; watershed ledger reverse lists the entries`
           : `${id} is too short to identify an entry; type more of the id`,
       );
-    const [, document] = found[0]!;
+    const [name, document] = found[0]!;
     if (!isReversible(document))
       throw new UsageError(
         'a revocation or an erasure order cannot be reversed; to stop an order, reverse its notice',
       );
-    const { treasurer, log, ids } = session;
+    const { treasurer, log, ids, ledger } = session;
+    const isAdopted = ledger.tariffs.some((one) => one.name === name) || ledger.records!.reversed?.has(name);
+    if (document.kind === 'tariff' && log.archive !== null && !isAdopted)
+      throw new CallFailed('this tariff has not been adopted; to stop it, vote no on its proposal');
     await signAndSubmit(session, treasurer.draft(reversalOf(ids, document, log.wallUs, reason)), options);
   });
 }

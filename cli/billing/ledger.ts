@@ -13,7 +13,7 @@ import { isAccountClosure, subscriptionAt } from '../../core/economy/ledger/reco
 import { numberOfChange } from '../../core/governance/documents/changes.ts';
 import { mayDecide } from '../../core/governance/documents/tracks.ts';
 import { MINUTE_US, NEVER_US } from '../../core/kernel/time.ts';
-import { fieldsOf } from '../../live/base/json-shape.ts';
+import { readDraftFile } from '../../live/client/draft-file.ts';
 import { readAmount } from '../../live/client/amount-text.ts';
 import { spellingHint, describeDuration } from '../../live/client/change-text.ts';
 import { readTariffFile } from '../../live/client/tariff-file.ts';
@@ -28,7 +28,7 @@ import {
   type TariffInput,
 } from '../../live/client/tariff-text.ts';
 import { readDate } from '../../live/client/times.ts';
-import { currencyOf, readLedgerDocument, type LedgerReport } from '../../live/client/ledger-client.ts';
+import { currencyOf, type LedgerReport } from '../../live/client/ledger-client.ts';
 import { readCount } from '../../formats/numbers.ts';
 import { PREPAID_TOKENS } from '../../sim/scenario/economy/resolve-economy.ts';
 import { decodeText, SAVE_AS_UTF8 } from '../../formats/text-encoding.ts';
@@ -38,14 +38,7 @@ import { formatDay, isImported, isNear } from './import-plan.ts';
 import { checkLength, isSameDay, readBankLine, type BankLine, type BankOptions } from './bank-reference.ts';
 import type { ClusterOptions } from '../connection/cluster-client.ts';
 import { formatTime } from '../governance/format.ts';
-import {
-  ALL_CHARGES,
-  signAndSubmit,
-  printKnownEntry,
-  withLedger,
-  type OutOptions,
-  type Session,
-} from './ledger-entry.ts';
+import { ALL_CHARGES, printKnownEntry, withLedger, type OutOptions, type Session } from './ledger-entry.ts';
 import { entryId } from './ledger-format.ts';
 import { printError, printLine } from '../terminal/lines.ts';
 import { readInput, readJsonInput } from '../terminal/files.ts';
@@ -55,7 +48,9 @@ import { findEnding, measuresInForce } from '../../core/economy/ledger/standing.
 import { confirmEverywhere } from './measure-delivery.ts';
 import { isMeasure } from '../../core/economy/ledger/measures.ts';
 import type { YesOption } from '../terminal/confirm.ts';
-import { confirmAct, requireBalance, signAct } from './acts.ts';
+import { confirmAct, signAct } from './acts.ts';
+import { signAndSubmit, signDraft } from './sign-entry.ts';
+import { draftDefaultsOf } from './waiting-drafts.ts';
 import { noteFormerAccount } from './former-accounts.ts';
 import { counted } from '../../formats/quantity-text.ts';
 
@@ -323,22 +318,15 @@ function checkIsNew<T extends BankLine>(
 
 /** `ledger sign`: adds this operator's signature to the document in a file. */
 export function signDocument(file: string, options: ClusterOptions & YesOption): Promise<number> {
-  const { document, basis } = fieldsOf(readJsonInput(file), file);
+  const json = readJsonInput(file);
   const sign = async (session: Session): Promise<void> => {
-    const read = readLedgerDocument(document, session.caller.ids, `${file}: document`);
-    const { ids, ledger } = session;
-    if (read.kind === 'spending' && !ledger.documents.has(nameOf(ids, 'spending', read)))
-      checkIsNew(ledger.records!.spendings, read, true, (one) => nameOf(ids, 'spending', one));
-    const confirm = async (signed: LedgerDocument): Promise<void> => {
-      if (signed.kind === 'refund') requireBalance(session, signed.subscriber);
-      if (isMeasure(signed)) await confirmAct(session, signed, options);
+    const { draft } = readDraftFile(json, session.ids, file, draftDefaultsOf(session));
+    if (draft.terms.entry === null)
+      throw new UsageError(`${file} holds a charter; sign it with watershed charter ${file} --sign`);
+    const confirm = async (entry: LedgerDocument): Promise<void> => {
+      if (isMeasure(entry)) await confirmAct(session, entry, options);
     };
-    await signAndSubmit(
-      session,
-      read,
-      { out: file, force: true, confirm },
-      typeof basis === 'string' ? basis : undefined,
-    );
+    await signDraft(session, draft, { out: file, force: true, confirm });
   };
   return withLedger(options, sign, ALL_CHARGES);
 }

@@ -1,8 +1,9 @@
 /** `watershed ledger refund` and `transfer`. */
+import { randomBytes } from 'node:crypto';
 import { minorUnitOf } from '../../core/economy/billing/currencies.ts';
 import type { LedgerDocument } from '../../core/economy/ledger/documents.ts';
+import { sumRefunds, type Refund } from '../../core/economy/ledger/refunds.ts';
 import { findEnding, measuresOf } from '../../core/economy/ledger/standing.ts';
-import type { Peer } from '../../core/kernel/peers.ts';
 import { formatAmount } from '../../live/client/amount-text.ts';
 import { CallFailed } from '../../live/client/caller.ts';
 import { currencyOf } from '../../live/client/ledger-client.ts';
@@ -11,7 +12,8 @@ import { UsageError } from '../terminal/usage.ts';
 import { findSubscriber, labelOf } from './account-names.ts';
 import { checkLength } from './bank-reference.ts';
 import { printError } from '../terminal/lines.ts';
-import { requireBalance, signAct } from './acts.ts';
+import { signAct } from './acts.ts';
+import { requireBalance } from './balances.ts';
 import { ALL_CHARGES, printKnownEntry, withLedger, type OutOptions, type Session } from './ledger-entry.ts';
 import { entryId } from './ledger-format.ts';
 import { readPositive } from './ledger.ts';
@@ -35,20 +37,19 @@ export function withBalances(
   return withLedger(where, checked, ALL_CHARGES);
 }
 
+/** `creditMicros` is the account's balance before this refund. */
 export function draftRefund(
   session: Session,
-  from: Peer,
-  to: Peer | null,
-  micros: number,
-  reference: string,
+  { from, to, micros, reference }: Pick<Refund, 'from' | 'to' | 'micros' | 'reference'>,
+  creditMicros: number,
 ): LedgerDocument {
-  const serial = measuresOf(session.ledger.records!, from, 'refund').length;
-  return draftMeasure(
-    session,
-    from,
-    { kind: 'refund', serial, micros, to: to === null ? null : session.ids.idOf(to) },
-    reference,
-  );
+  const { ledger, ids } = session;
+  const serial = measuresOf(ledger.records!, from, 'refund').length;
+  // The balance omits refunds with a later date.
+  const earlier = ledger.records!.refunds!.filter(({ wallUs }) => wallUs <= ledger.wallUs);
+  const limit = { micros: sumRefunds(earlier, from) + creditMicros, salt: randomBytes(16).toString('hex') };
+  const recipient = to === null ? null : ids.idOf(to);
+  return draftMeasure(session, from, { kind: 'refund', serial, micros, to: recipient, limit }, reference);
 }
 
 export function refundCredit(
@@ -98,7 +99,7 @@ export function transferCredit(
       throw new CallFailed(
         `${labelOf(session, from)} has too little credit: its balance is ${formatAmount(balance, currency)}`,
       );
-    await signAct(session, draftRefund(session, from, to, micros, reference), options);
+    await signAct(session, draftRefund(session, { from, to, micros, reference }, balance), options);
     return 0;
   });
 }

@@ -12,12 +12,14 @@ import { printLine } from '../terminal/lines.ts';
 import { CommandFailed, UsageError } from '../terminal/usage.ts';
 import { filterByName, findSubscriber, isIdOf, labelOf } from './account-names.ts';
 import { setName } from './ledger-accounts.ts';
-import { signAndSubmit, type Session } from './ledger-entry.ts';
+import type { Session } from './ledger-entry.ts';
+import { signAndSubmit } from './sign-entry.ts';
 import { endSubscription } from './ledger.ts';
 import { draftRefund, withBalances } from './refunds.ts';
 import { requireConfirmation, type YesOption } from '../terminal/confirm.ts';
 import { describeTotals, NEW_KEY } from './act-text.ts';
-import { findBalance, readPodTotals, requireBalance } from './acts.ts';
+import { readPodTotals } from './acts.ts';
+import { findBalance, requireBalance } from './balances.ts';
 import { findFormerAccount } from './former-accounts.ts';
 
 const REOPENING =
@@ -58,7 +60,8 @@ export async function replaceAccount(
   return withBalances(options, async (session) => {
     const [old, next] = confirmedIds.map((id) => session.ids.peerOf(id));
     const micros = requireBalance(session, old) + (await returnFees(session, old, next));
-    if (micros > 0) await signAndSubmit(session, draftRefund(session, old, next, micros, NEW_KEY));
+    const transfer = { from: old, to: next, micros, reference: NEW_KEY };
+    if (micros > 0) await signAndSubmit(session, draftRefund(session, transfer, micros));
     if (micros < 0)
       printLine(
         `A debt of ${formatAmount(-micros, currencyOf(session.ledger))} stays with the old account, ${labelOf({ ids: session.ids }, old)}.`,

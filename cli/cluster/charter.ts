@@ -1,11 +1,10 @@
 /** `cluster sign --approve charter`: finds the waiting charter, or drafts one. */
 import { isDeepStrictEqual } from 'node:util';
 import type { AgendaItem } from '../../core/board/agenda.ts';
-import { ClusterError, type Card, type DraftTerms } from '../../core/board/shapes.ts';
+import { ClusterError, type Card } from '../../core/board/shapes.ts';
 import { memberCardsOf, nodeNamesOf } from '../../core/board/supply.ts';
-import { CLUSTER } from '../../core/governance/documents/documents.ts';
 import { findNode } from '../../live/base/node-names.ts';
-import { tracksWith } from '../../live/client/charter-draft.ts';
+import { draftCharter, tracksWith } from '../../live/client/charter-draft.ts';
 import { UsageError } from '../terminal/usage.ts';
 import type { BoardView, Call, DraftItem } from './board-access.ts';
 import type { Peer } from '../../core/kernel/peers.ts';
@@ -34,7 +33,7 @@ export async function chooseCharter(
   choices: CharterChoices,
   call: Call | null,
 ): Promise<DraftItem> {
-  const { board, log } = view;
+  const { log } = view;
   const { cluster, operators } = log.genesis;
   if (log.archive !== null)
     throw new ClusterError(
@@ -70,22 +69,8 @@ export async function chooseCharter(
     validators.map(({ node }) => node),
     call,
   );
-  const validatorList = operators.map((operator, i) => ({
-    operator,
-    validator: validators[i]!.node,
-    boot: boots[i]!,
-  }));
-  const { wallUs } = log;
-  const charter = {
-    scope: CLUSTER,
-    genesis: board.genesis,
-    wallUs,
-    validators: validatorList,
-    tracks,
-    signatures: [],
-    council: null,
-  };
-  const terms: DraftTerms = { draftedWallUs: wallUs, basis: '', charter, entry: null };
+  const seats = validators.map(({ node }, i) => ({ validator: node, boot: boots[i]! }));
+  const terms = draftCharter(log, seats, tracks);
   return view.draftItemOf({ terms, endorsements: [] });
 }
 

@@ -1,10 +1,7 @@
 /** Asks all gateways and pod hosts what the waiting ledger entries affect, as the first signer's command did. */
 import { resolve } from 'node:path';
-import { jsonOf } from '../../core/board/shapes.ts';
-import { ledgerDocumentShape } from '../../core/economy/ledger/documents.ts';
 import { subscriberOf } from '../../core/economy/ledger/records.ts';
 import { CallFailed } from '../../live/client/caller.ts';
-import { readLedgerDocument } from '../../live/client/ledger-client.ts';
 import { readFacts } from '../billing/acts.ts';
 import { ALL_CHARGES, withLedger, type Session } from '../billing/ledger-entry.ts';
 import { escapeControls, printError } from '../terminal/lines.ts';
@@ -18,19 +15,10 @@ export async function completeFacts(view: BoardView, { gateway, folder, key }: A
   );
   if (drafts.length === 0 || gateway === undefined || folder !== undefined) return;
   const complete = async (session: Session): Promise<void> => {
-    for (const { hash, terms } of drafts) {
-      // The session has its own table of ids.
-      const entry = readLedgerDocument(jsonOf(ledgerDocumentShape, terms.entry!, ids), session.ids, 'draft');
-      const facts = await readFacts(session, entry);
-      const names = facts.names.map(({ account, name }) => ({
-        account: ids.peerOf(session.ids.idOf(account)),
-        name,
-      }));
-      view.facts.set(hash, { ...facts, names });
-    }
+    for (const { hash, terms } of drafts) view.facts.set(hash, await readFacts(session, terms.entry!));
   };
   try {
-    await withLedger({ federation: gateway, key: resolve(key!) }, complete, ALL_CHARGES);
+    await withLedger({ federation: gateway, key: resolve(key!) }, complete, ALL_CHARGES, ids);
   } catch (error) {
     if (!(error instanceof CallFailed)) throw error;
     printError(escapeControls(`warning: could not read the members' accounts: ${error.message}`));

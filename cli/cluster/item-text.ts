@@ -94,7 +94,11 @@ export function printDraft(view: BoardView, draft: DraftItem): void {
   const lines = [
     ...(terms.charter === null ? describeEntry(view, draft) : describeCharter(view, terms.charter)),
     `${signers.length} of ${needed} signatures${signed === '' ? '' : ` (${signed})`}`,
-    ...(signers.length < needed ? [] : ['not in effect yet: one operator must approve it again']),
+    ...(signers.length < needed
+      ? []
+      : [
+          `not in effect yet: one operator must approve it again${terms.entry?.kind === 'refund' ? ', through a gateway' : ''}`,
+        ]),
   ];
   printLine(`${code}  ${terms.charter === null ? 'Make a ledger entry' : 'Adopt a charter'}`);
   for (const line of lines) printLine(`    ${escapeControls(line)}`);

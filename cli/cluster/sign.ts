@@ -17,14 +17,13 @@ import {
 import { readKey } from './operator-keys.ts';
 import { signerOf } from '../../live/cluster/live-board.ts';
 import { explain } from '../../core/wording/reason.ts';
-import { countNeeded, endorseDraft } from '../../core/board/drafts.ts';
 import { ask, confirmSelection, readApprovals, select, type Choices } from './selection.ts';
 import { printJson, refuseJson, type JsonOption } from '../terminal/json.ts';
 import { pendingToJson } from './board-json.ts';
 import { UsageError } from '../terminal/usage.ts';
-import { checkBalance, warnOfUncheckedBalance } from './balance-check.ts';
+import { printSigned, signDraft } from './sign-draft.ts';
 import { completeFacts } from './draft-facts.ts';
-import { printStepsAfterAdmission, printStepsAfterCharter } from '../terminal/next-steps.ts';
+import { printStepsAfterAdmission } from '../terminal/next-steps.ts';
 import { counted } from '../../formats/quantity-text.ts';
 
 export interface SignOptions extends AccessOptions, Choices, JsonOption, YesOption {
@@ -71,10 +70,9 @@ export async function sign(file: string | undefined, options: SignOptions): Prom
   const { items, drafts } = await (isApproving
     ? select(view!, self!, options, call)
     : ask(view!, self, options, call));
-  for (const draft of drafts) checkBalance(view!, draft, options);
   if (isApproving) await confirmSelection(view!, { items, drafts }, options);
   if (items.length > 0) view = await signItems(view!, items, key!, call);
-  for (const draft of chartersLast(drafts)) view = await signDraft(view!, draft, key!, call);
+  for (const draft of chartersLast(drafts)) view = await signDraft(view!, draft, key!, call, options);
   const target = options.export ?? (isOffline && items.length + drafts.length > 0 ? file : undefined);
   if (target === undefined) return 0;
   writeOutput(target, Buffer.from(`${JSON.stringify(view!.toJson(), null, 1)}\n`), true);
@@ -102,9 +100,6 @@ async function deliver(call: Call, { board, drafts }: BoardView): Promise<BoardV
   const waiting = chartersLast(drafts).flatMap(({ hash, fault: error }) =>
     error === '' ? [board.drafts.get(hash)!] : [],
   );
-  for (const draft of drafts)
-    if (draft.fault === '' && draft.signers.length >= countNeeded(draft.terms, board.authority))
-      warnOfUncheckedBalance(draft);
   const { view, faults: errors } = await submitSigned(
     call,
     fresh.filter((_, i) => conflicts[i] === null),
@@ -149,37 +144,4 @@ export async function signItems(
   }
   if (hasAdmitted && call !== null) printStepsAfterAdmission(after.board, (node) => after.levelOf(node));
   return after;
-}
-
-async function signDraft(
-  view: BoardView,
-  { hash, code, terms }: DraftItem,
-  key: Identity,
-  call: Call | null,
-): Promise<BoardView> {
-  const { ids, authority } = view.board;
-  const draft = endorseDraft(terms, signerOf(key, ids));
-  const { view: after, faults: errors } =
-    call === null
-      ? { view, faults: [view.board.mergeDraft(draft) ?? []].flat().map(explain) }
-      : await submitSigned(call, [], [draft], ids);
-  if (errors.length > 0) throw new ClusterError(`${code} cannot take effect, because ${errors[0]}`);
-  const waiting = after.drafts.find((one) => one.hash === hash);
-  const missing = waiting === undefined ? 0 : countNeeded(terms, authority) - waiting.signers.length;
-  if (terms.charter?.council)
-    printLine(
-      `Signed ${code}. ${missing > 0 ? `${counted(missing, 'more seat holder')} must run \`cluster sign\`.` : 'All seat holders have signed.'}`,
-    );
-  else if (waiting !== undefined) printSigned(code, missing);
-  else if (terms.charter === null) printLine(`Signed ${code}. The entry is in the ledger.`);
-  else {
-    printLine(`Signed ${code}. The charter is in force.`);
-    if (authority.operators.length < 3) printStepsAfterCharter(terms.charter.tracks);
-  }
-  return after;
-}
-
-function printSigned(code: string, missing: number): void {
-  const more = `${counted(missing, 'more operator')} must run \`cluster sign\`.`;
-  printLine(`Signed ${code}. ${missing > 0 ? more : 'It needs no more signatures from this cluster.'}`);
 }

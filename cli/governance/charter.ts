@@ -1,10 +1,15 @@
 /** `watershed charter`: drafts, signs and submits a cluster's voting rules. */
 import { existsSync } from 'node:fs';
+import { documentHashOf, joinDrafts, signedDocumentOf } from '../../core/board/drafts.ts';
+import type { Draft } from '../../core/board/shapes.ts';
 import { beginChain } from '../../core/governance/log/chain.ts';
 import { findRuleWarnings } from '../../live/client/governance-warnings.ts';
-import { LiveIds, ephemeralIdentity, readIdentity } from '../../live/base/identity.ts';
+import { LiveIds, ephemeralIdentity, readIdentity, type Identity } from '../../live/base/identity.ts';
+import { fieldsOf } from '../../live/base/json-shape.ts';
 import { Caller, CallFailed, type NodeCard } from '../../live/client/caller.ts';
-import { CharterDraft, tracksWith } from '../../live/client/charter-draft.ts';
+import { draftCharter, tracksWith } from '../../live/client/charter-draft.ts';
+import { clusterStateOf, cosignDraft } from '../../live/client/cosigning.ts';
+import { formatDraftFile, readDraftFile, type DraftFile } from '../../live/client/draft-file.ts';
 import { submitDocument } from '../../live/client/operator.ts';
 import { findShareWarnings } from '../../formats/vote-shares.ts';
 import { ClusterClient, isReachable, keyFolder, type ClusterOptions } from '../connection/cluster-client.ts';
@@ -14,9 +19,7 @@ import { readJsonInput, writeOutput } from '../terminal/files.ts';
 import { describeAdmissionWaits } from '../terminal/next-steps.ts';
 import { UsageError } from '../terminal/usage.ts';
 import { describeVotesNeeded } from './vote-counts.ts';
-import { findCancelledTariff } from '../../core/economy/ledger/validation.ts';
-import { explain } from '../../core/wording/reason.ts';
-import type { DecisionLog } from '../../live/client/decision-log.ts';
+import { DecisionLog } from '../../live/client/decision-log.ts';
 
 export interface CharterOptions extends ClusterOptions {
   readonly ballot?: number;
@@ -39,23 +42,66 @@ export async function signCharter(files: readonly string[], options: CharterOpti
     throw new UsageError(
       `${file} already exists, and changing its rules would invalidate signatures; draft a new file instead`,
     );
-  let draft = isNew ? await draftCharter(ids, options) : new CharterDraft(readJsonInput(file), ids, file);
-  const { cluster } = draft.log.genesis;
-  for (const other of others) draft = draft.join(new CharterDraft(readJsonInput(other), ids, other), other);
-  const signedBefore = draft.signers.length;
-  if (options.sign === true) draft = draft.signedBy(readIdentity(keyFolder(options, cluster)));
-  const isChanged = isNew || others.length > 0 || options.sign === true;
-  if (isChanged) writeOutput(file, Buffer.from(`${JSON.stringify(draft.toJson(), null, 1)}\n`), true);
-  describeCharter(draft, file);
-  if (options.sign === true && draft.signers.length === signedBefore)
-    printLine('You had already signed this charter.');
-  if (draft.isSigned && isReachable(options)) await submitCharter(draft, { node: cluster, ...options });
-  else if (draft.isSigned)
+  const { draft: first, decisions } = isNew ? await draftFile(ids, options) : readCharterFile(file, ids);
+  const log = new DecisionLog(decisions, ids, file);
+  const { cluster } = log.genesis;
+  const draft = joinDrafts(ids, log.authority, first, ...others.map((other) => readCopy(first, other, ids)));
+  const key = options.sign === true ? readIdentity(keyFolder(options, cluster)) : null;
+  const store = async (signed: Draft): Promise<Draft> => {
+    if (isNew || others.length > 0 || key !== null)
+      writeOutput(file, formatDraftFile({ draft: signed, decisions }, ids), true);
+    describeCharter(log, signed, file);
+    return signed;
+  };
+  const connection = isReachable(options) ? await connect({ node: cluster, ...options }, ids) : null;
+  const current = connection === null || connection instanceof Error ? log : connection.log;
+  const isInForce = current.archive?.chain.id === documentHashOf(draft.terms, ids);
+  const outcome = await cosignDraft(draft, {
+    log,
+    state: clusterStateOf(isInForce ? log : current),
+    key,
+    store,
+  });
+  if (outcome.hadSigned) printLine('You had already signed this charter.');
+  if (outcome.missing > 0) return 0;
+  if (connection instanceof Error) throw connection;
+  if (connection !== null) await submitCharter(outcome.draft, connection);
+  else
     printLine(`All operators have signed. When the nodes are running, submit it: watershed charter ${file}`);
   return 0;
 }
 
-async function draftCharter(ids: LiveIds, options: CharterOptions): Promise<CharterDraft> {
+function readCharterFile(file: string, ids: LiveIds): DraftFile {
+  const read = readDraftFile(readJsonInput(file), ids, file);
+  if (read.draft.terms.charter === null) throw new UsageError(`${file}: the file contains no charter`);
+  return read;
+}
+
+function readCopy(original: Draft, file: string, ids: LiveIds): Draft {
+  const { draft } = readCharterFile(file, ids);
+  if (documentHashOf(draft.terms, ids) !== documentHashOf(original.terms, ids))
+    throw new UsageError(`${file} is a different charter: all operators must sign copies of the same file`);
+  return draft;
+}
+
+interface Connection {
+  readonly url: string;
+  readonly log: DecisionLog;
+  readonly reader: Identity | null;
+}
+
+/** Returns the error if the cluster cannot be reached, because only submitting a charter needs it. */
+async function connect(where: CharterOptions, ids: LiveIds): Promise<Connection | Error> {
+  try {
+    const at = new ClusterClient(where);
+    return { ...(await at.read(ids)), reader: at.reader };
+  } catch (error) {
+    if (error instanceof CallFailed || error instanceof UsageError) return error;
+    throw error;
+  }
+}
+
+async function draftFile(ids: LiveIds, options: CharterOptions): Promise<DraftFile> {
   const at = new ClusterClient(options);
   const { log, json } = await at.read(ids);
   const { cluster, operators } = log.genesis;
@@ -63,7 +109,6 @@ async function draftCharter(ids: LiveIds, options: CharterOptions): Promise<Char
     throw new UsageError(
       `${cluster} already has a charter; to change its rules, use watershed propose --rule`,
     );
-  checkTariffs(log, log.wallUs);
   const tracks = tracksWith(options.ballot, options.rule ?? []);
   const named = options.validator;
   const validators: NodeCard[] =
@@ -77,15 +122,21 @@ async function draftCharter(ids: LiveIds, options: CharterOptions): Promise<Char
   );
   if (stranger !== undefined)
     throw new UsageError(`--validator ${stranger.name}: each operator needs a separate node in ${cluster}`);
-  return CharterDraft.draft(json, log, validators, tracks);
+  const seats = validators.map(({ id, bootNumber }) => ({ validator: ids.peerOf(id), boot: bootNumber }));
+  const { node, wallMs, genesis, names } = json;
+  const allNames = {
+    ...fieldsOf(names, 'names'),
+    ...Object.fromEntries(validators.map(({ id, name }) => [id, name])),
+  };
+  return {
+    draft: { terms: draftCharter(log, seats, tracks), endorsements: [] },
+    decisions: { format: 1, node, wallMs, genesis, names: allNames, documents: [] },
+  };
 }
 
-function checkTariffs({ adoptedTariffs, wallUs }: DecisionLog, charterWallUs: number): void {
-  const conflict = findCancelledTariff(adoptedTariffs, charterWallUs, wallUs);
-  if (conflict !== null) throw new CallFailed(explain(conflict));
-}
-
-function describeCharter({ log, charter, signers, isSigned }: CharterDraft, file: string): void {
+function describeCharter(log: DecisionLog, { terms, endorsements }: Draft, file: string): void {
+  const charter = terms.charter!;
+  const signers = endorsements.map(({ operator }) => operator);
   printLine(`Voting rules for the operators of ${log.genesis.cluster}:`);
   for (const track of charter.tracks) {
     printLine(`  ${track.name}: ${describeTrack(track)}`);
@@ -100,18 +151,13 @@ function describeCharter({ log, charter, signers, isSigned }: CharterDraft, file
     printLine(
       `  ${log.callOperator(operator)}${signers.includes(operator) ? ' has signed' : ' has not signed'}; validator ${escapeControls(log.callNode(validator))}`,
     );
-  if (!isSigned)
+  if (signers.length < charter.validators.length)
     printLine(`Each operator must sign this file or a copy: watershed charter ${file} --sign --key KEY`);
 }
 
-async function submitCharter(
-  { charter, log: { ids } }: CharterDraft,
-  options: CharterOptions,
-): Promise<void> {
-  const at = new ClusterClient(options);
-  const { url, log } = await at.read(ids);
-  if (log.archive === null) checkTariffs(log, charter.wallUs);
-  const caller = await Caller.open(url, at.reader ?? ephemeralIdentity(), ids);
+async function submitCharter(draft: Draft, { url, log, reader }: Connection): Promise<void> {
+  const { charter } = signedDocumentOf(draft);
+  const caller = await Caller.open(url, reader ?? ephemeralIdentity(), log.ids);
   try {
     const isNew = await submitDocument(caller, { charter });
     printLine(

@@ -1,20 +1,13 @@
-/** Finds the changes that a document would undo, because they were made while it waited for signatures. */
-import { recordsOf, tariffsOf } from '../economy/ledger/accounts.ts';
-import type { Spending, LedgerDocument } from '../economy/ledger/documents.ts';
-import { nameOf } from '../economy/ledger/names.ts';
-import { needsVote } from '../economy/ledger/records.ts';
-import { findCancelledTariff, findChangedBasis, findTermsError } from '../economy/ledger/validation.ts';
-import type { Node } from '../feature/node.ts';
-import { findCharterError } from '../governance/log/chain.ts';
+/** Finds the changes that a batch would undo, because they were made while it waited for signatures. */
 import type { Pure } from '../kernel/peers.ts';
 import { peeringHash } from '../peering/peering.ts';
 import type { PeeringTerms } from '../schema/border-documents.ts';
 import { compareVersions } from '../schema/manifest.ts';
 import { isRemoved } from '../trust/genesis.ts';
-import { because, codeOf, type Reason } from '../wording/reason.ts';
+import { because, type Reason } from '../wording/reason.ts';
 import type { Board } from './board.ts';
 import { relationsOf, type Relation } from './relations.ts';
-import { DAY_US, type BatchTerms, type DraftTerms } from './shapes.ts';
+import type { BatchTerms } from './shapes.ts';
 import { memberCardsOf } from './supply.ts';
 
 /** Returns the reason why a waiting batch must be drafted again, or null. */
@@ -70,43 +63,4 @@ function findPeeringConflict({ ids, complete }: Board, relation: Relation, terms
 export function essenceOf(terms: PeeringTerms, ids: Pure): string {
   const untilWallUs = terms.untilWallUs - terms.fromWallUs;
   return peeringHash(ids, { ...terms, version: 0, fromWallUs: 0, untilWallUs });
-}
-
-/** Returns the reason why a draft could not take effect now, even with all its signatures, or null. */
-export function findDraftError(
-  node: Node,
-  wallUs: number,
-  { charter, entry, basis }: DraftTerms,
-): Reason | null {
-  const { pure, given, config } = node;
-  if (charter !== null) {
-    if (config.decided && charter.council === null) return because('other-charter');
-    const error = findCharterError(pure, given.genesis, { ...charter, signatures: [] });
-    if (codeOf(error) !== 'charter-signatures') return error;
-    return charter.council === null ? findCancelledTariff(tariffsOf(node), charter.wallUs, wallUs) : null;
-  }
-  return findEntryError(node, entry!, basis) ?? findTermsError(node, wallUs, entry!);
-}
-
-function findEntryError(node: Node, entry: LedgerDocument, basis: string): Reason | null {
-  const { pure, config } = node;
-  if (entry.kind === 'tariff')
-    return config.decided && needsVote(entry, config.decided.tariffs)
-      ? because('tariff-needs-vote')
-      : findChangedBasis(tariffsOf(node), basis);
-  if (entry.kind !== 'spending') return null;
-  const duplicate = recordsOf(node).spendings.find((one) => keyOf(one) === keyOf(entry));
-  return duplicate ? because('repeats-entry', nameOf(pure, 'spending', duplicate).slice(0, 8)) : null;
-}
-
-/** Returns a key that is equal for two records of one expense. */
-function keyOf({ purpose, micros, payee, subscriber, reference, wallUs }: Spending): string {
-  return JSON.stringify([
-    purpose,
-    micros,
-    payee,
-    subscriber,
-    reference,
-    Math.floor(wallUs / DAY_US),
-  ]).normalize();
 }

@@ -1,6 +1,6 @@
 /**
- * Drafts: charters and ledger entries that collect their signatures on the board. A draft has no effect there. The node
- * that receives the last signature from an operator checks the draft against its ledger, and submits the document.
+ * Drafts carry the signatures of a waiting charter or ledger entry (waiting.ts), on the board or in a file. A draft has no
+ * effect by itself. The command or the node that gets its last signature checks it, and submits the document.
  *
  * A council's charter is signed by the seat holders of several clusters, whose bridges exchange the draft. It is
  * submitted once the cluster has voted to join.
@@ -55,13 +55,13 @@ function genesisOfDraft({ charter, entry }: DraftTerms): string | null {
   return charter !== null || entry.kind === 'subscription' || entry.kind === 'payment' ? null : entry.genesis;
 }
 
+export function documentHashOf({ charter, entry }: DraftTerms, ids: Pure): string {
+  return charter === null ? nameOfDocument(ids, entry!) : nameOf(ids, 'charter', charter);
+}
+
 /** Returns the hashes that an operator signs: one for the draft, and one for its document. */
 function hashesOf(terms: DraftTerms, ids: Pure): string[] {
-  const { charter, entry } = terms;
-  return [
-    draftHash(terms, ids),
-    charter === null ? nameOfDocument(ids, entry!) : nameOf(ids, 'charter', charter),
-  ];
+  return [draftHash(terms, ids), documentHashOf(terms, ids)];
 }
 
 export function endorseDraft(terms: DraftTerms, { ids, peer: operator, sign }: Signer): Draft {
@@ -78,6 +78,25 @@ export function isDraftEndorsed(
     hashes.length === signatures.length &&
     hashes.every((hash, i) => ids.verify(operator, hash, signatures[i]!))
   );
+}
+
+/**
+ * Returns the first draft with the valid signatures of all. An operator who has signed the document in another draft
+ * counts too, although boards will not store that endorsement.
+ */
+export function joinDrafts(ids: Pure, authority: Genesis, first: Draft, ...others: readonly Draft[]): Draft {
+  const { terms } = first;
+  const hash = documentHashOf(terms, ids);
+  const all = [first, ...others].flatMap(({ endorsements }) => endorsements);
+  const endorsements = signersOf(terms, authority).flatMap((operator) => {
+    const own = all.filter((one) => one.operator === operator);
+    return (
+      own.find((one) => isDraftEndorsed(terms, one, ids)) ??
+      own.find(({ signatures }) => signatures.length === 2 && ids.verify(operator, hash, signatures[1]!)) ??
+      []
+    );
+  });
+  return { terms, endorsements };
 }
 
 /** A charter needs every operator, and a ledger entry needs the threshold. */

@@ -1,5 +1,7 @@
 /** A node's part in signing charters and ledger entries: it checks drafts, stores signatures, and submits the documents. */
-import { findDraftError } from '../../core/board/conflicts.ts';
+import { findWaitingError, fromDraft } from '../../core/board/waiting.ts';
+import { tariffsOf } from '../../core/economy/ledger/accounts.ts';
+import { ledgerStateOf } from '../../core/economy/ledger/validation.ts';
 import {
   countNeeded,
   draftHash,
@@ -55,6 +57,7 @@ export function listDraftStates(replica: BoardReplica): DraftState[] {
 /**
  * Stores an operator's signature, and submits the document if it is complete. Returns the error, or null.
  * Nodes never submit a draft unasked, because a node that has just joined would check it against an empty ledger.
+ * They never submit a refund, which only a command that has read every gateway may enter (R2-14).
  */
 export async function receiveDraft(replica: BoardReplica, draft: Draft): Promise<Reason | null> {
   const { board, live, console } = replica;
@@ -63,7 +66,7 @@ export async function receiveDraft(replica: BoardReplica, draft: Draft): Promise
   if (!isDraftFor(terms, board.genesis, board.authority)) return because('batch-other-cluster');
   if (isEntered(node, terms)) return null;
   const error = findError(replica, terms) ?? board.mergeDraft(draft);
-  if (error !== null || terms.charter?.council) return error;
+  if (error !== null || terms.charter?.council || terms.entry?.kind === 'refund') return error;
   const held = board.drafts.get(draftHash(terms, board.ids))!;
   if (held.endorsements.length < countNeeded(terms, board.authority)) return null;
   const { charter, entry } = signedDocumentOf(held);
@@ -86,7 +89,16 @@ export async function receiveDraft(replica: BoardReplica, draft: Draft): Promise
 }
 
 function findError({ board, live }: BoardReplica, terms: DraftTerms): Reason | null {
-  const error = findDraftError(live.driver.node, board.wallUs, terms);
+  const { node } = live.driver;
+  const state = {
+    pure: node.pure,
+    founding: node.given.genesis,
+    wallUs: board.wallUs,
+    archive: node.features.governance?.scopes.get(CLUSTER)?.archive ?? null,
+    tariffs: tariffsOf(node),
+    ledger: ledgerStateOf(node),
+  };
+  const error = findWaitingError(state, fromDraft(node.pure, board.authority, { terms, endorsements: [] }));
   if (error !== null || !terms.charter?.council) return error;
   const { cluster, operators } = board.authority;
   const { operator, validator } = foundingSeatOf(terms.charter, cluster)!;

@@ -129,6 +129,7 @@ function readMeasure(old: OldReversal, subscriber: number): DisguisedEntry | nul
         serial: countIn(first),
         micros: countIn(second),
         to: ID.test(third) ? third : null,
+        limit: null,
       };
     case 'notice':
       return { kind, ...terms, ground: first, pod };

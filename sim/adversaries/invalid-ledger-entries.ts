@@ -60,7 +60,8 @@ export function makeInvalidEntry(
     () => sign('reversal', { ...reversal, entryKind: 'tariff' }),
     () => sign('reversal', { ...reversal, entryKind: 'spending' }, tooFew),
     () => sign('reversal', { ...reversal, entryKind: 'refund', subscriber: self }, tooFew),
-    () => sign('refund', { ...reversal, subscriber: self, serial: 0, micros: 1, to: null }, tooFew),
+    () =>
+      sign('refund', { ...reversal, subscriber: self, serial: 0, micros: 1, to: null, limit: null }, tooFew),
     () => later({ genesis: 'unknown' }),
     () => later({ blocks: [block(10, 2), block(20, 1)] }),
     () => later({ blocks: [block(20, 1), block(10, 1), block(30, 1)] }),

@@ -70,7 +70,7 @@ describe('locked and closed accounts', () => {
 
   it('R2-14: a refund needs the threshold, and two drafts cannot spend the same credit', () => {
     const { rig, ann } = setUp();
-    const refund = { kind: 'refund', serial: 0, micros: 5, to: null } as const;
+    const refund = { kind: 'refund', serial: 0, micros: 5, to: null, limit: null } as const;
     expect(rig.submit(rig.draft(refund, [OPERATORS[0]]))).to.equal('too-few-signers');
     expect([1, 2].map(() => rig.submit(rig.draft(refund)))).to.deep.equal(['ok', 'refund-outdated']);
     expect(balanceAfter([], recordsOf(rig.node('front')), ann.peer, rig.wallUs)).to.equal(-5);

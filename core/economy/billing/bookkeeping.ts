@@ -6,7 +6,8 @@ import { PURPOSES, type Payment, type Spending } from '../ledger/documents.ts';
 import { nameOf } from '../ledger/names.ts';
 import type { BillTotal } from './meter.ts';
 import type { TariffTerms } from '../ledger/tariffs.ts';
-import { reversedRefundsOf, type Records, type Refund } from '../ledger/records.ts';
+import { reversedRefundsOf, type Records } from '../ledger/records.ts';
+import type { Refund } from '../ledger/refunds.ts';
 
 /** A posting to an account. As in plain-text accounting, liabilities and income are negative. */
 interface Entry {

@@ -2,7 +2,7 @@
  * Measures are operators' ledger entries about one account: locks, blocks, revocations of API keys, refunds, and the two
  * documents of an erasure (R2-14, R6.2-5). A reversal lifts a measure, so no clock decides which came last.
  */
-import { flag, integer, optional, peer, text } from '../../kernel/shape.ts';
+import { flag, integer, optional, peer, record, text } from '../../kernel/shape.ts';
 import type { LedgerDocument, LedgerEntry, EntryTerms } from './documents.ts';
 
 const hash = text(128);
@@ -15,11 +15,16 @@ export const MEASURE_TERMS = {
   revocation: { ...common, key: hash },
   refund: {
     ...common,
-    /** The number of the account's earlier refunds, so that two drafts cannot both spend the same credit. */
+    /** The number of the account's earlier refunds, so that a node refuses a draft that another has overtaken. */
     serial: integer,
     micros: integer,
     /** For a transfer, the id of the account that gets the credit. Null if the money is paid out. */
     to: optional(text(64)),
+    /**
+     * The most that the account's refunds may total; see refunds.ts. The recipient of a transfer may not read the limit,
+     * and the random salt keeps it from being guessed from the entry's hash.
+     */
+    limit: optional(record({ micros: integer, salt: text(32) })),
   },
   notice: {
     ...common,

@@ -16,6 +16,7 @@ import {
 import { nameOf, nameOfDocument } from './names.ts';
 import type { TariffInForce } from './tariffs.ts';
 import { type Measure, isMeasure } from './measures.ts';
+import { countRefunds, refundOf, type Refund } from './refunds.ts';
 import { reversibleAs } from '../../../migrations/records/ledger.ts';
 
 /** A cluster's billing documents, deduplicated and sorted independently of arrival order. */
@@ -30,18 +31,8 @@ export interface Records {
   readonly reversed?: ReadonlyMap<string, Reversed>;
   /** Each account's measures by date, including those that were lifted. */
   readonly measures?: ReadonlyMap<Peer, readonly Measure[]>;
-  /** The refunds and transfers of credit that are in force, by date. */
+  /** The refunds and transfers of credit that are in force, by date, with the amounts that count. */
   readonly refunds?: readonly Refund[];
-}
-
-/** Credit that leaves an account. `to` is the account that gets it, or null if the money is paid out. */
-export interface Refund {
-  readonly name: string;
-  readonly from: Peer;
-  readonly to: Peer | null;
-  readonly micros: number;
-  readonly wallUs: number;
-  readonly reference: string;
 }
 
 /** A cancelled ledger entry, and the earliest reversal that cancelled it. */
@@ -113,9 +104,7 @@ export function collectRecords(
     uses: bySubscriber(mergeUses(pure, uses)),
     reversed,
     measures: byAccount,
-    refunds: measures.flatMap((one) =>
-      one.kind === 'refund' && one.liftedWallUs === null ? refundOf(pure, one) : [],
-    ),
+    refunds: countRefunds(pure, measures),
   };
 }
 
@@ -128,17 +117,6 @@ function findMeasures(
     if (isMeasure(document))
       measures.push({ ...document, name, liftedWallUs: reversed.get(name)?.reversal.wallUs ?? null });
   return measures.sort((left, right) => left.wallUs - right.wallUs || (left.name < right.name ? -1 : 1));
-}
-
-function refundOf(pure: Pure, { name, subscriber, to, micros, wallUs, reason }: Measure<'refund'>): Refund {
-  return {
-    name,
-    from: subscriber,
-    to: to === null ? null : pure.peerOf(to),
-    micros,
-    wallUs,
-    reference: reason,
-  };
 }
 
 export function reversedRefundsOf(pure: Pure, { measures }: Records): Refund[] {

@@ -3,6 +3,7 @@ import type { Pure } from '../../kernel/peers.ts';
 import { HOUR_US } from '../../kernel/time.ts';
 import type { Genesis } from '../../schema/admission-documents.ts';
 import type { DecidedTariffs } from '../../schema/config.ts';
+import type { Parameters } from '../../schema/parameters.ts';
 import { genesisHash, termAt, termsOf } from '../../trust/genesis.ts';
 import { countSigners } from '../../trust/signatures.ts';
 import { isExact } from './amounts.ts';
@@ -10,12 +11,14 @@ import { recordsOf, tariffsOf, totalOf } from './accounts.ts';
 import {
   PURPOSES,
   type LedgerDocument,
+  type LedgerEntry,
   type Reversal,
   type Spending,
   type Tariff,
   type EntryKind,
 } from './documents.ts';
 import { needsVote, subscriberOf, type Records } from './records.ts';
+import { sumRefunds } from './refunds.ts';
 import { findTariffError, type TariffInForce } from './tariffs.ts';
 import { isRedeemed } from './vouchers.ts';
 import { because, type Reason } from '../../wording/reason.ts';
@@ -121,31 +124,56 @@ export function findEntryError(node: Node, wallUs: number, document: LedgerDocum
   const { genesis, decided } = node.config;
   const now = [termAt(genesis, wallUs)];
   const error = findDocumentError(pure, genesis, decided?.tariffs ?? null, document, now);
-  return error ?? findTermsError(node, wallUs, document);
+  return error ?? findTermsError(ledgerStateOf(node), wallUs, document);
+}
+
+/** The ledger against which a new document is checked: that of one node, or the union that a client has read. */
+export interface LedgerState {
+  readonly pure: Pure;
+  readonly parameters: Parameters;
+  readonly decided: DecidedTariffs | null;
+  has(name: string): boolean;
+  /** These are functions, because a node derives them on demand. */
+  tariffs(): readonly TariffInForce[];
+  records(): Records;
+  totalOf(total: 'paidMicros' | 'spentMicros'): number;
+}
+
+export function ledgerStateOf(node: Node): LedgerState {
+  return {
+    pure: node.pure,
+    parameters: node.config.parameters,
+    decided: node.config.decided?.tariffs ?? null,
+    has: (name) => node.features.ledger?.documents.has(name) === true,
+    tariffs: () => tariffsOf(node),
+    records: () => recordsOf(node),
+    totalOf: (total) => totalOf(node, total),
+  };
 }
 
 /** Checks a new document against the ledger and the clock, regardless of its signatures. */
-export function findTermsError(node: Node, wallUs: number, document: LedgerDocument): Reason | null {
-  const { parameters, decided } = node.config;
+export function findTermsError(ledger: LedgerState, wallUs: number, document: LedgerDocument): Reason | null {
+  const { pure, parameters, decided } = ledger;
   switch (document.kind) {
     case 'reversal':
-      return findReversalError(document, recordsOf(node), decided?.tariffs ?? null, wallUs);
+      return findReversalError(document, ledger.records(), decided, wallUs);
     case 'tariff': {
-      const tariffs = tariffsOf(node);
+      const tariffs = ledger.tariffs();
       const isLate = wallUs > announcedUntil(document, tariffs.length === 0);
       return isLate ? because('tariff-notice') : findTariffError(document, tariffs, parameters);
     }
     case 'payment':
     case 'spending': {
-      const sum = totalOf(node, document.kind === 'payment' ? 'paidMicros' : 'spentMicros') + document.micros;
+      const sum =
+        ledger.totalOf(document.kind === 'payment' ? 'paidMicros' : 'spentMicros') + document.micros;
       return isExact(sum) ? null : because('total-overflow');
     }
     default:
-      return isMeasure(document) ? findMeasureError(node.pure, recordsOf(node), document, wallUs) : null;
+      return isMeasure(document) ? findMeasureError(pure, ledger.records(), document, wallUs) : null;
   }
 }
 
-export function findMeasureError(
+function findMeasureError(
   pure: Pure,
   records: Records,
   document: LedgerDocument,
@@ -157,12 +185,19 @@ export function findMeasureError(
     case 'notice':
       return hasGround(pure, records, document, wallUs) ? null : because('notice-groundless');
     case 'refund':
-      return document.serial < measuresOf(records, document.subscriber, 'refund').length
-        ? because('refund-outdated')
-        : null;
+      return isOvertaken(records, document) ? because('refund-outdated') : null;
     default:
       return null;
   }
+}
+
+/** Returns true if the ledger has a refund from this account that the signers did not know. */
+function isOvertaken(
+  records: Records,
+  { subscriber, serial, micros, limit }: LedgerEntry<'refund'>,
+): boolean {
+  if (serial < measuresOf(records, subscriber, 'refund').length) return true;
+  return limit !== null && sumRefunds(records.refunds ?? [], subscriber) + micros > limit.micros;
 }
 
 /** Returns the submission deadline. The first tariff gets an extra hour for signing, since it replaces no price. */

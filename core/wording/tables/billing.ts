@@ -76,6 +76,8 @@ export const BILLING = {
   'restores-tariff': (id: string) =>
     `it builds on the tariff ${id}, which has been reversed or has not reached this node; draft it again`,
   'repeats-entry': (id: string) => `the same expense is already entered as ${id}`,
+  'reverses-unknown': (id: string) => `it reverses the entry ${id}, which is not in this ledger`,
+  'log-has-changed': 'the decision log has changed since it was drafted; see `watershed decisions`',
   'tariff-in-use':
     'this tariff is in force and accounts have been opened; enter a later tariff to replace it',
   'rebate-subscriber': 'a rebate must name a subscriber, and other spending must not',

@@ -15,11 +15,20 @@ export function routeOwnEntries(app: Express, live: LiveNode, authenticator: Aut
     if (call === null) return;
     await awaitCatchUp(live);
     const entries = findEntries(live, call.person).map(([hash, document]) => {
-      const json = toJson(ledgerDocumentShape, document, (peer) => live.ids.idOf(peer)) as object;
+      const json = toJson(ledgerDocumentShape, shownTo(call.person, document), (peer) =>
+        live.ids.idOf(peer),
+      ) as object;
       return { hash, ...Object.fromEntries(Object.entries(json).filter(([, value]) => value !== null)) };
     });
     response.json({ entries, incomplete: describeGap(live)?.message });
   });
+}
+
+/** The limit of a transfer would tell its recipient the sender's balance. */
+function shownTo(person: Peer, document: LedgerDocument): LedgerDocument {
+  return document.kind === 'refund' && document.subscriber !== person
+    ? { ...document, limit: null }
+    : document;
 }
 
 function findEntries({ driver, ids }: LiveNode, person: Peer): [hash: string, LedgerDocument][] {

@@ -42,7 +42,9 @@ export function drawAccountChanges(
     member: i + 1,
     action: 'createKey',
   }));
-  const actions = ACCOUNT_ACTIONS.filter((one) => members > 1 || (one !== 'transfer' && one !== 'replace'));
+  const actions = ACCOUNT_ACTIONS.filter(
+    (one) => one !== 'refundTwice' && (members > 1 || (one !== 'transfer' && one !== 'replace')),
+  );
   const changes = Array.from({ length: 1 + draw(MAX_CHANGES - 1) }, (): AccountOrder => ({
     ...order,
     atUs: chance.fromUs + draw(Math.floor((untilUs - chance.fromUs) / MS_US)) * MS_US,
@@ -50,7 +52,16 @@ export function drawAccountChanges(
     // A lock concerns every role, so it is the most frequent change.
     action: draw(4) === 0 ? 'lock' : drawOne(chance, actions),
   }));
-  return { orders: [...keys, ...changes], faults: drawMissedChange(scenario, changes[0], chance) };
+  return {
+    orders: [...keys, ...changes.map(doubleSomeRefunds)],
+    faults: drawMissedChange(scenario, changes[0], chance),
+  };
+}
+
+/** Lets operators draft half of the refunds twice. The order's time is random already, so this needs no sample. */
+function doubleSomeRefunds(order: AccountOrder): AccountOrder {
+  const isDoubled = order.action === 'refund' && Math.floor(order.atUs / MS_US) % 2 === 0;
+  return isDoubled ? { ...order, action: 'refundTwice' } : order;
 }
 
 function drawMissedChange(

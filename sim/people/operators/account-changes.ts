@@ -1,3 +1,5 @@
+import type { EntryTerms } from '../../../core/economy/ledger/documents.ts';
+import type { Action } from '../../../core/economy/ledger/measures.ts';
 import type { Peer } from '../../../core/kernel/peers.ts';
 import { NEVER_US, SECOND_US } from '../../../core/kernel/time.ts';
 import type { AccountAction, AccountOrder } from '../../scenario/orders/resolved-orders.ts';
@@ -45,6 +47,7 @@ export class AccountChange extends Measures {
         this.close(order);
         break;
       case 'refund':
+      case 'refundTwice':
       case 'reverseRefund':
         this.moveCredit(null);
         break;
@@ -95,21 +98,40 @@ export class AccountChange extends Measures {
   private moveCredit(to: Peer | null): void {
     const { world, cluster, account, genesis, reason } = this;
     const { identities, operators, treasurers, orders } = world;
-    const serial = [...orders.accountChanges.values()].filter(
+    const earlier = [...orders.accountChanges.values()].filter(
       (one) => one.account === account && MOVES_CREDIT.includes(one.reason),
-    ).length;
+    );
+    const serial = earlier.length + Number(earlier[0]?.reason === 'refundTwice');
     const wallUs = this.wallUsAfter(0);
     const reference = `advance ${serial + 1}`;
     const terms = { genesis, subscriber: account, micros: ADVANCE_MICROS, wallUs, reference };
     const payment = signMoney(identities, 'payment', terms, operators.everyoneOf(cluster));
     this.enter({ kind: 'assignment', payment: this.add(payment, 0, Infinity), wallUs }, 0);
-    const micros = MOVED_MICROS;
-    const action = { kind: 'refund', serial, micros, to: to === null ? null : identities.idOf(to) } as const;
-    const name = this.add(this.sign(this.termsOf(action, 0)), 0, Infinity);
+    const isTwice = reason === 'refundTwice' && serial === 0;
+    const micros = isTwice ? ADVANCE_MICROS : MOVED_MICROS;
+    const limit = { micros: (earlier.length + 1) * ADVANCE_MICROS, salt: '' };
+    const action = {
+      kind: 'refund',
+      serial,
+      micros,
+      to: to === null ? null : identities.idOf(to),
+      limit,
+    } as const;
+    const name = isTwice
+      ? this.enterTwice(action)
+      : this.add(this.sign(this.termsOf(action, 0)), 0, Infinity);
     const billing = treasurers.list.find((one) => one.cluster === cluster)?.billing;
     billing?.accounts.find(({ payer }) => payer.user === account)?.payments.push(payment);
     if (reason === 'reverseRefund') this.reverse(name, 'refund', RESTRICTION_US);
     else billing?.refunds.push({ name, from: account, to, micros, wallUs, reference: reason });
+  }
+
+  /** Completes two drafts of one refund at different nodes, and returns the hash of the first. */
+  private enterTwice(refund: Action): string {
+    const [first, ...others] = this.nodes;
+    const terms = this.termsOf(refund, 0);
+    this.add(this.sign({ ...terms, reason: 'second draft' } as EntryTerms), 0, Infinity, others);
+    return this.add(this.sign(terms), 0, Infinity, [first]);
   }
 
   private handOver(name: string): void {
@@ -120,4 +142,10 @@ export class AccountChange extends Measures {
   }
 }
 
-const MOVES_CREDIT: readonly AccountAction[] = ['refund', 'reverseRefund', 'transfer', 'replace'];
+const MOVES_CREDIT: readonly AccountAction[] = [
+  'refund',
+  'refundTwice',
+  'reverseRefund',
+  'transfer',
+  'replace',
+];

@@ -28,6 +28,8 @@ interface Entry {
   /** The period in which the operators submit it, counted from their first act. */
   readonly dueUs: number;
   readonly untilUs: number;
+  /** The nodes to which they submit it. */
+  readonly nodes: readonly Machine[];
 }
 
 /** The hashes and dates of a measure, and of the entry that lifts it. */
@@ -75,7 +77,9 @@ export abstract class Measures {
       this.activeUs = world.nowUs;
     const due = this.entries.filter(({ dueUs, untilUs }) => dueUs <= elapsedUs && elapsedUs < untilUs);
     for (const node of nodes) {
-      const documents = due.filter(({ name }) => !stores(node, name)).map(({ document }) => document);
+      const documents = due
+        .filter((one) => one.nodes.includes(node) && !stores(node, one.name))
+        .map(({ document }) => document);
       if (node.isUp && documents.length > 0) world.operators.order(node, LEDGER_SUBMIT, { documents }, null);
     }
     this.follow(elapsedUs);
@@ -148,9 +152,9 @@ export abstract class Measures {
     return signMoney(this.world.identities, terms.kind, { genesis: this.genesis, ...terms }, signers);
   }
 
-  protected add(document: LedgerDocument, dueUs: number, untilUs = SANCTION_US): string {
+  protected add(document: LedgerDocument, dueUs: number, untilUs = SANCTION_US, nodes = this.nodes): string {
     const name = nameOfDocument(this.world.identities, document);
-    this.entries.push({ name, document, dueUs, untilUs });
+    this.entries.push({ name, document, dueUs, untilUs, nodes });
     return name;
   }
 }

@@ -129,7 +129,7 @@ const orderFields = {
         1_000_000,
       ),
       action: choiceField(
-        '`createKey`: the member creates an API key. `dropKey` and `revokeKey`: the member or the operators revoke its latest key. `lock` and `close`: they lock or close the account for 8s. `refund`: the member pays 3 units in advance and gets 2 back. `reverseRefund`: that refund is reversed after 8s. `transfer`: the 2 units go to the next member. `replace`: the same, and the account is closed permanently.',
+        '`createKey`: the member creates an API key. `dropKey` and `revokeKey`: the member or the operators revoke its latest key. `lock` and `close`: they lock or close the account for 8s. `refund`: the member pays 3 units in advance and gets 2 back. `reverseRefund`: that refund is reversed after 8s. `transfer`: the 2 units go to the next member. `replace`: the same, and the account is closed permanently. `refundTwice`: the member pays 3 units, and two drafts each refund them, at different nodes. After an earlier refund or transfer, it acts as `refund`.',
         ACCOUNT_ACTIONS,
       ),
     },

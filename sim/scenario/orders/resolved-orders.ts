@@ -86,6 +86,7 @@ export const ACCOUNT_ACTIONS = [
   'reverseRefund',
   'transfer',
   'replace',
+  'refundTwice',
 ] as const;
 export type AccountAction = (typeof ACCOUNT_ACTIONS)[number];
 

@@ -1,6 +1,8 @@
 /** Guards against moving a member's credit by mistake, in a cluster with two gateways and two signers. */
+import { join } from 'node:path';
 import { expect } from 'chai';
-import { ephemeralIdentity } from '../../../live/base/identity.ts';
+import { ephemeralIdentity, readIdentity } from '../../../live/base/identity.ts';
+import { readFrom } from '../../../live/client/caller.ts';
 import { cli, eventually, Hosts, must, type Host } from '../../live/hosts.ts';
 
 describe("moving a member's credit", function () {
@@ -81,7 +83,36 @@ describe("moving a member's credit", function () {
     expect(status).to.match(/No stored pod .* Services may still stop.* refunds need every gateway/);
   });
 
-  it('refuses a co-signature while a gateway is silent, and warns where it cannot check', async () => {
+  const balanceOf = async (name: string): Promise<number> => {
+    const { accounts } = JSON.parse((await ledger('accounts', '--json')).out);
+    return accounts.find((one: { name: string }) => one.name === name).balanceMicros;
+  };
+
+  it('counts the credit once if two drafts are completed at once, at different gateways', async () => {
+    await ledger('pay', await enrol('Max'), '20EUR');
+    const files = ['one.json', 'two.json'];
+    for (const file of files) await ledger('transfer', 'Max', 'Jo', '--reference', file, '--out', file);
+    const signed = await Promise.all(
+      [paris, lyon].map((host, i) => cli('ledger', 'sign', files[i], ...keyOf(2), ...host.gateway)),
+    );
+    expect(signed.filter(({ code }) => code === 0).length).to.be.at.most(1);
+    expect(await balanceOf('Max')).to.equal(0);
+  });
+
+  it("does not tell the recipient of a transfer the sender's balance", async () => {
+    const folder = join(hosts.root, 'noor');
+    await must('pod', 'key', '--owner', folder);
+    const noor = readIdentity(folder);
+    await ledger('subscribe', noor.id);
+    await ledger('pay', await enrol('Lee'), '80EUR');
+    await ledger('transfer', 'Lee', noor.id, '1EUR', '--out', 'gift.json');
+    await must('ledger', 'sign', 'gift.json', ...as(2));
+    const { entries } = await readFrom(paris.gateway[1], '/v1/account/entries', noor);
+    const transfer = (entries as { kind: string }[]).find(({ kind }) => kind === 'refund');
+    expect(transfer).to.include({ micros: 1_000_000 }).and.not.have.property('limit');
+  });
+
+  it('takes signatures while a gateway is silent, but moves no credit until all gateways answer', async () => {
     await ledger('pay', await enrol('Vic'), '50EUR');
     const draft = (await ledger('refund', 'Vic')).output;
     const approve = /--approve \S+/.exec(draft)![0].split(' ');
@@ -95,11 +126,16 @@ describe("moving a member's credit", function () {
     }
     for (const words of [
       ['board.json', ...approve],
-      ['--folder', 'paris', ...approve],
       ['board.json', '--folder', 'paris'],
+      ['--folder', 'paris', ...approve],
     ])
-      expect((await must('cluster', 'sign', ...words, ...keyOf(2))).output).to.contain(
-        'balance is unchecked',
-      );
+      expect((await must('cluster', 'sign', ...words, ...keyOf(2))).output).to.contain('through a gateway');
+    expect((await cli('ledger', 'reverse', ...as(1))).output)
+      .to.contain('(Vic)')
+      .and.not.contain('refunded to');
+    await lyon.start().until(true);
+    const entered = await eventually('the refund', () => must('cluster', 'sign', ...approve, ...as(1)));
+    expect(entered.output).to.contain('The entry is in the ledger');
+    expect(await balanceOf('Vic')).to.equal(0);
   });
 });

@@ -66,8 +66,9 @@ describe('signing ledger entries and charters on the board', function () {
 
   it('refuses an earlier charter that would cancel the tariff, on the board and as a file', async () => {
     check(await sign(bo, staleCharter), 1, 'would cancel the tariff');
-    for (const key of [ann, bo]) await must('charter', 'charter.json', '--sign', ...as(key));
-    check(await cli('charter', 'charter.json', '--sign', ...as(cy)), 1, 'would cancel the tariff');
+    check(await cli('charter', 'charter.json', '--sign', ...as(ann)), 1, 'would cancel the tariff');
+    for (const key of [ann, bo, cy]) await must('charter', 'charter.json', '--sign', '--key', key);
+    check(await cli('charter', 'charter.json', ...as(cy)), 1, 'would cancel the tariff');
     expect(await ledger()).to.contain('7.77');
   });
 

@@ -31,6 +31,7 @@ interface IndexedRefund {
   readonly from: Peer;
   /** The id of the account that gets the credit, or null. */
   readonly to: string | null;
+  readonly serial: number;
   readonly micros: number;
   readonly wallUs: number;
 }
@@ -131,11 +132,15 @@ export function signatureOf({ signatures }: LedgerDocument): string | undefined 
   return signatures[0]?.signature;
 }
 
-/** Returns the credit that refunds and transfers have taken from an account up to a date, less what they have brought it. */
+/**
+ * Returns the credit that refunds and transfers have taken from an account up to a date, less what they have brought it.
+ * Simulated operators repeat a serial number only in a second draft of the same refund, which must count once.
+ */
 export function refundedOf(machine: Machine, subscriber: Peer, untilWallUs: number): number {
   const { refunds, reversed } = indexOfLedger(machine)!;
   const id = machine.node.pure.idOf(subscriber);
-  return refunds
+  const distinct = new Map(refunds.map((one) => [`${one.from} ${one.serial}`, one]));
+  return [...distinct.values()]
     .filter(({ name, from, wallUs }) => wallUs <= untilWallUs && !reversed.has(`${name} refund ${from}`))
     .reduce(
       (sum, { from, to, micros }) => sum + (from === subscriber ? micros : 0) - (to === id ? micros : 0),

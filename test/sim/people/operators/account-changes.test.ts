@@ -75,6 +75,7 @@ describe('a member with a shared account', () => {
     ['revokeKey', ['revoked', 'used-up'], [0, 0]],
     ['close', ['revoked', 'used-up'], [0, 0]],
     ['refund', ['active', 'used-up'], [1e6, 0]],
+    ['refundTwice', ['active', 'used-up'], [0, 0]],
     ['reverseRefund', ['active', 'used-up'], [3e6, 0]],
     ['transfer', ['active', 'used-up'], [1e6, 2e6]],
     ['replace', ['no-account', 'unknown'], [1e6, 2e6]],
