@@ -46,7 +46,10 @@ export interface AccessOptions {
 
 type Fields = Record<string, unknown>;
 /** Calls a route below /v1/cluster. A call without a body is a GET. */
-export type Call = (route: '' | '/invitations' | '/partners', body?: object) => Promise<Fields>;
+export type Call = (
+  route: '' | '/invitations' | '/partners' | '/partners/revocations',
+  body?: object,
+) => Promise<Fields>;
 
 /** --folder wins, because --gateway may come from the environment. */
 export function boardAccessOf({ gateway, folder, key }: AccessOptions): Call {

@@ -198,7 +198,7 @@ export function addClusterCommands(program: CliCommand): CliCommand {
     .option('--import-price <amount>', "the other cluster's price, if it differs")
     .option('--max-in-flight <n>', 'concurrent requests per direction (default: no limit)', positiveNumber)
     .option('--valid-for <time>', 'lifetime of the peering (default: 365d)', lifetime)
-    .option('--end', 'end the peering, or decline an offer')
+    .option('--end', 'end the peering, or decline an offer; exits with 75 until the other cluster confirms')
     .jsonOption('list the peerings as JSON')
     .yesOption('with --end: do not ask for confirmation')
     .examples(

@@ -1,18 +1,20 @@
 /** `watershed cluster peer`: invites another cluster, offers or changes a peering, lists the peerings, or ends one. */
 import type { PeeringTerms } from '../../core/schema/border-documents.ts';
 import { MAX_MODELS, MAX_NAME_BYTES } from '../../core/schema/manifest.ts';
-import { LiveIds } from '../../live/base/identity.ts';
+import { LiveIds, type Identity } from '../../live/base/identity.ts';
 import { CallFailed } from '../../live/client/caller.ts';
 import { parseInvitation } from '../../live/cluster/invitations.ts';
+import { batchHash } from '../../core/board/batches.ts';
 import { relationsOf, type Relation } from '../../core/board/relations.ts';
 import { ClusterError, DAY_US, fingerprintOf } from '../../core/board/shapes.ts';
 import { parseAmount } from '../../formats/amounts.ts';
 import { escapeControls, printError, printLine } from '../terminal/lines.ts';
-import { UsageError } from '../terminal/usage.ts';
+import { EXIT_TEMPORARY_FAILURE, UsageError } from '../terminal/usage.ts';
 import { findAnsweringGateway } from '../connection/answering-gateway.ts';
 import { boardAccessOf, BoardView, type AccessOptions, type Call } from './board-access.ts';
 import { describePeering, printItem } from './item-text.ts';
 import { readLine } from './membership.ts';
+import { confirmEndings } from './peer-ending.ts';
 import { operatorKey, signItems } from './sign.ts';
 import { isoTime, printJson, refuseJson, type JsonOption } from '../terminal/json.ts';
 import { PEER } from '../../core/trust/attestation.ts';
@@ -60,32 +62,50 @@ export async function peer(other: string | undefined, options: PeerOptions): Pro
     view = new BoardView(await callBridge(view, options, '/partners', { line }), ids, 'the bridge');
     relation = relationsOf(view.board).find((one) => one.genesis === genesis)!;
   }
+  if (terms === null) return endPeering(view, relation, key, options);
   const { agenda, board } = view;
-  const draft =
-    terms === null
-      ? agenda.draftEnding(relation)
-      : agenda.draftPeering(
-          relation,
-          {
-            left: { cluster: board.authority.cluster, genesis: board.genesis, exports: terms.exports },
-            right: { cluster: relation.name, genesis: relation.genesis, exports: terms.imports },
-            maxInFlight: maxInFlight ?? 0,
-            price: terms.price,
-          },
-          validFor ?? 365 * DAY_US,
-        );
+  const draft = agenda.draftPeering(
+    relation,
+    {
+      left: { cluster: board.authority.cluster, genesis: board.genesis, exports: terms.exports },
+      right: { cluster: relation.name, genesis: relation.genesis, exports: terms.imports },
+      maxInFlight: maxInFlight ?? 0,
+      price: terms.price,
+    },
+    validFor ?? 365 * DAY_US,
+  );
+  const item = agenda.itemOf(draft, []);
+  printItem(view, item);
+  await signItems(view, [item], key, call);
+  printLine(
+    `The operators of ${escapeControls(relation.name)} can then see the offer with \`watershed cluster sign\`. The peering takes effect once they have signed too.`,
+  );
+  return 0;
+}
+
+/** Returns 0 only once the partner has confirmed the end. If the end is already signed, it is only delivered again. */
+async function endPeering(
+  view: BoardView,
+  relation: Relation,
+  key: Identity,
+  options: PeerOptions,
+): Promise<number> {
+  const { agenda } = view;
+  const { ownRevocations, peering, revocation, open } = relation;
+  const latest = ownRevocations.findLast((one) => peering === null || one.peering === revocation?.peering);
+  if (latest !== undefined && open === null) return confirmEndings(view, [latest.peering], key, options);
+  const draft = agenda.draftEnding(relation);
   const waiting = agenda
     .list({ trust: PEER, runBy: '' })
     .find((one) => one.kind === 'ending' && one.terms.revocations.join() === draft.revocations.join());
   const item = waiting ?? agenda.itemOf(draft, []);
   printItem(view, item);
-  if (options.end === true) await requireConfirmation({ question: 'Sign', yes: options.yes });
-  await signItems(view, [item], key, call);
-  if (terms !== null)
-    printLine(
-      `The operators of ${escapeControls(relation.name)} can then see the offer with \`watershed cluster sign\`. The peering takes effect once they have signed too.`,
-    );
-  return 0;
+  await requireConfirmation({ question: 'Sign', yes: options.yes });
+  const after = await signItems(view, [item], key, boardAccessOf(options));
+  if (after.board.batches.get(batchHash(item.terms, view.board.ids))?.isComplete === true)
+    return confirmEndings(after, draft.revocations, key, options);
+  printError('Nothing has ended yet, because signatures are missing.');
+  return EXIT_TEMPORARY_FAILURE;
 }
 
 function readTerms(options: PeerOptions): {

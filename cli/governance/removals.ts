@@ -95,8 +95,7 @@ async function describeNodeStates(
 }
 
 const WITHOUT_ROLE = {
-  bridge:
-    'The cluster would be cut off from its partners, possibly even after the removal ends. Only a bridge can report a removal, so partners keep accepting a removed bridge until you admit another.',
+  bridge: 'The cluster would be cut off from its partners until you admit another bridge.',
   gateway: "Members could not reach the cluster, and operators could sign only on a node's machine.",
 };
 

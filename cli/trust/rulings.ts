@@ -201,16 +201,10 @@ function listBridgeWarnings(view: TrustView, wanted: readonly Wanted[]): string[
   if (!view.hasPartners) return [];
   const bridges = view.nodes.filter(({ types }) => types.includes('bridge'));
   const demoted = wanted.filter(({ node, ceiling }) => ceiling < COMMUNITY && bridges.includes(node));
-  const isTrusted = (node: NodeTrust): boolean =>
-    view.attestedOf(node).ceiling >= COMMUNITY && demoted.every((one) => one.node !== node);
-  return demoted.flatMap(({ node: { id, name } }) => {
-    const removal = `this only lowers the trust level of ${name}, which can still send requests to peered clusters at this cluster's expense. To stop that, remove it by vote: watershed propose ${quoteForShell(`Remove ${name}`)} --remove-node ${quoteForShell(name)}`;
-    if (bridges.some(isTrusted)) return removal;
-    return [
-      removal,
-      `no trusted bridge is left to tell peered clusters of this change or of a removal, so admit another bridge. Until then, their operators can lower its level there, which does not stop its requests either: watershed trust revoke ${id}`,
-    ];
-  });
+  return demoted.map(
+    ({ node: { name } }) =>
+      `this only lowers the trust level of ${name}, which can still send requests to peered clusters at this cluster's expense. To stop that, remove it by vote: watershed propose ${quoteForShell(`Remove ${name}`)} --remove-node ${quoteForShell(name)}`,
+  );
 }
 
 export function warn(text: string): void {

@@ -13,6 +13,7 @@ import { compareVersions } from '../schema/manifest.ts';
 import { genesisHash, isRemoved, presentSinceWallUs, termAt } from '../trust/genesis.ts';
 import { batchHash, grantsOf, isEndorsed, recordOf, type Grant } from './batches.ts';
 import { mergeReport } from './reports.ts';
+import { mergeRevocationList, revocationListIn, standingKeyOf } from './revocation-lists.ts';
 import {
   boardShape,
   cardTermsShape,
@@ -34,6 +35,7 @@ import {
   type DraftTerms,
   type Partner,
   type Report,
+  type RevocationList,
   type Signer,
 } from './shapes.ts';
 import { because, type Reason } from '../wording/reason.ts';
@@ -131,7 +133,16 @@ export class Board<Ids extends Pure = Pure> {
     for (const batch of batches) this.mergeBatch(batch);
     if (sender !== null) this.mergeMissed(batches, sender);
     for (const card of cards) this.mergeCard(card);
-    for (const { report } of partners) this.tryReport(report);
+    for (const partner of partners) this.mergePartner(partner);
+  }
+
+  private mergePartner(partner: Partner): void {
+    const { ids } = this;
+    this.tryReport(partner.report);
+    const list = revocationListIn(partner, ids);
+    const held = this.partners.get(list.from);
+    if (held !== undefined && standingKeyOf(held, ids) !== standingKeyOf(partner, ids))
+      isAccepted(() => this.mergeRevocationList(list));
   }
 
   private mergeMissed(batches: readonly Batch[], sender: Peer): void {
@@ -161,13 +172,7 @@ export class Board<Ids extends Pure = Pure> {
 
   /** Merges a report, and returns false if it is invalid. */
   tryReport(report: Report): boolean {
-    try {
-      this.mergeReport(report);
-      return true;
-    } catch (error) {
-      if (error instanceof ClusterError) return false;
-      throw error;
-    }
+    return isAccepted(() => this.mergeReport(report));
   }
 
   /**
@@ -259,8 +264,15 @@ export class Board<Ids extends Pure = Pure> {
 
   /** Throws ClusterError if the report is invalid. An outdated report changes nothing. */
   mergeReport(report: Report): void {
-    const key = genesisHash(this.ids, report.record.genesis);
-    const partner = mergeReport(this, report);
+    this.setPartner(genesisHash(this.ids, report.record.genesis), mergeReport(this, report));
+  }
+
+  /** Throws ClusterError if the list is not from a partner, or its decision log is invalid. */
+  mergeRevocationList(list: RevocationList): void {
+    this.setPartner(list.from, mergeRevocationList(this, list));
+  }
+
+  private setPartner(key: string, partner: Partner): void {
     if (partner === this.partners.get(key)) return;
     this.partners.set(key, partner);
     this.revision++;
@@ -362,7 +374,7 @@ export class Board<Ids extends Pure = Pure> {
     const signatures = [
       ...cards.map(({ signature }) => signature),
       ...batches.flatMap(({ endorsements }) => endorsements.map((one) => one.signatures[0])),
-      ...partners.map(({ report }) => report.signature),
+      ...partners.map((one) => one.report.signature + standingKeyOf(one, this.ids)),
       ...(drafts ?? []).flatMap((draft) => draft.endorsements.map((one) => one.signatures[0])),
     ];
     return (this.derived.digest = hashText(signatures.join('\n'), this.ids));
@@ -370,6 +382,16 @@ export class Board<Ids extends Pure = Pure> {
 
   toJson(): unknown {
     return jsonOf(boardShape, this.contents, this.ids);
+  }
+}
+
+function isAccepted(merge: () => void): boolean {
+  try {
+    merge();
+    return true;
+  } catch (error) {
+    if (error instanceof ClusterError) return false;
+    throw error;
   }
 }
 

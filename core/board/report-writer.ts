@@ -4,6 +4,7 @@ import { CLUSTER } from '../governance/documents/documents.ts';
 import { openDocumentsOf, type Archive } from '../governance/log/archive.ts';
 import { memoryOf } from '../models/registry.ts';
 import { doesExport, sideOf } from '../peering/peering.ts';
+import { isRemoved } from '../trust/genesis.ts';
 import type { Board } from './board.ts';
 import { relationsOf } from './relations.ts';
 import { writeLog } from './reported-log.ts';
@@ -25,7 +26,9 @@ export class ReportWriter {
     const undated = termsFor(board, node, partner);
     const archive = archiveOf(node);
     const log = archive === null ? '' : `${archive.chain.head} ${countResolutions(archive)}`;
-    const contents = `${hashOf('report', reportTermsShape, undated, board.ids)} ${log}`;
+    // A removal can begin or end without a new entry in the log.
+    const removed = undated.record.bridges.filter(({ peer }) => isRemoved(board.authority, peer)).length;
+    const contents = `${hashOf('report', reportTermsShape, undated, board.ids)} ${log} ${removed}`;
     const last = this.issued.get(partner);
     if (last?.contents === contents && last.report.issuedWallUs >= board.wallUs - REISSUE_US)
       return last.report;
@@ -59,13 +62,14 @@ function termsFor(board: Board, node: Node, genesis: string): ReportTerms {
   };
 }
 
-/** Returns the decision log for a partner, but only if it has changed the operators, removed a node or settled a fork. */
+/** Returns the decision log for a partner, but only if it has changed the operators, ever removed a node or settled a fork. */
 function archiveOf({ config, given, features }: Node): Archive | null {
   const archive = features.governance?.scopes.get(CLUSTER)?.archive;
   if (archive === undefined) return null;
-  return config.genesis !== given.genesis || countResolutions(archive) > 0 ? archive : null;
+  const hasRemoved = (config.decided?.removals.size ?? 0) > 0;
+  return config.genesis !== given.genesis || hasRemoved || countResolutions(archive) > 0 ? archive : null;
 }
 
-function countResolutions(archive: Archive): number {
+export function countResolutions(archive: Archive): number {
   return openDocumentsOf(archive, 'resolution').length;
 }

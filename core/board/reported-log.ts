@@ -16,7 +16,7 @@ import { genesisShape, type Genesis } from '../schema/admission-documents.ts';
 import { genesisHash } from '../trust/genesis.ts';
 import { jsonOf, type Report } from './shapes.ts';
 
-interface Reader {
+export interface Reader {
   readonly ids: Pure;
   readonly wallUs: number;
 }
@@ -35,7 +35,10 @@ export function writeLog(ids: Pure, founding: Genesis, archive: Archive): string
 }
 
 /** Returns null if the log is invalid or belongs to another cluster. */
-export function readLog({ decisions, record }: Report, { ids, wallUs }: Reader): VerifiedLog | null {
+export function readLog(
+  { decisions, record }: Pick<Report, 'decisions' | 'record'>,
+  { ids, wallUs }: Reader,
+): VerifiedLog | null {
   if (decisions === '') return { archive: null, faults: [], authority: record.genesis };
   try {
     const { format, genesis, documents, resolutions = [] } = fieldsOf(JSON.parse(decisions), 'decisions');
@@ -55,6 +58,11 @@ export function readLog({ decisions, record }: Report, { ids, wallUs }: Reader):
     if (error instanceof JsonError || error instanceof SyntaxError) return null;
     throw error;
   }
+}
+
+/** Returns true if a log has every entry of another. */
+export function containsLog(archive: Archive | null, other: Archive | null): boolean {
+  return other === null || archive?.chain.names[other.chain.height] === other.chain.head;
 }
 
 /**

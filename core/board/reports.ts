@@ -1,14 +1,14 @@
 /** Verifies another cluster's report against the operators that are in office according to its decision log. */
 import { MAX_PARTNERS } from '../documents/documents.ts';
 import { clusterRecordHash } from '../peering/cluster-record.ts';
-import { peeringHash, revocationHash } from '../peering/peering.ts';
+import { peeringHash } from '../peering/peering.ts';
 import type { Pure } from '../kernel/peers.ts';
 import type { Genesis, OperatorSignature } from '../schema/admission-documents.ts';
 import type { PeeringTerms } from '../schema/border-documents.ts';
 import { compareVersions } from '../schema/manifest.ts';
 import { findGenesisError, genesisHash, isRemoved, presentSinceWallUs } from '../trust/genesis.ts';
 import { countSigners } from '../trust/signatures.ts';
-import { rankBranch, readLog } from './reported-log.ts';
+import { containsLog, rankBranch, readLog } from './reported-log.ts';
 import {
   ClusterError,
   hashOf,
@@ -18,10 +18,11 @@ import {
   type Partner,
   type Report,
 } from './shapes.ts';
+import { judgePartner, knownLogOf, mergeRevocations } from './standing.ts';
 import { because, explain, type Reason } from '../wording/reason.ts';
 
-/** The cluster that receives a report. */
-interface Receiver {
+/** The cluster that receives a report or a revocation list. */
+export interface Receiver {
   readonly ids: Pure;
   readonly genesis: string;
   readonly authority: Genesis;
@@ -53,13 +54,19 @@ export function mergeReport(receiver: Receiver, report: Report): Partner {
   if (error !== null) refuse(error);
   if (!ids.verify(bridge, hashOf('report', reportTermsShape, report, ids), report.signature))
     refuse(because('invalid-signature'));
-  const { authority, archive } = readLog(report, receiver) ?? refuse(because('report-log-invalid'));
-  const isOtherLog = held !== undefined && held.report.decisions !== report.decisions;
-  const known = isOtherLog ? (readLog(held.report, receiver)?.archive ?? null) : null;
-  const branch = rankBranch(archive, known, receiver);
+  const reported = readLog(report, receiver) ?? refuse(because('report-log-invalid'));
+  const knownDecisions = held === undefined ? report.decisions : knownLogOf(held);
+  const isSameLog = knownDecisions === report.decisions;
+  const known = isSameLog ? reported : (readLog({ decisions: knownDecisions, record }, receiver) ?? reported);
+  const branch = rankBranch(reported.archive, known.archive, receiver);
   if (branch === 'rewritten') refuse(because('signers-out-of-office'));
   if (branch === 'discarded') refuse(because('report-of-discarded-branch'));
-  const sinceWallUs = presentSinceWallUs(authority);
+  const isComplete = containsLog(reported.archive, known.archive);
+  // A bridge gains nothing by omitting decisions, because the longer log applies.
+  const isBehind = !isComplete && containsLog(known.archive, reported.archive);
+  const log = isBehind ? known : reported;
+  const { authority } = log;
+  const sinceWallUs = presentSinceWallUs(reported.authority);
   const recordHash = clusterRecordHash(ids, record);
   const isKnown = held !== undefined && recordHash === clusterRecordHash(ids, held.report.record);
   // The operators and removals of a discarded branch no longer count.
@@ -74,9 +81,14 @@ export function mergeReport(receiver: Receiver, report: Report): Partner {
   const isSigned = (hash: string, signatures: readonly OperatorSignature[]): boolean =>
     countSigners(ids, authority, hash, signatures) >= authority.threshold;
   if (!isKnown && !isSigned(recordHash, record.signatures)) refuse(because('report-record-unsigned'));
-  const removed = record.bridges.map(({ peer }) => peer).filter((peer) => isRemoved(authority, peer));
-  // A removed bridge could omit the decision that removed it.
-  const isBanned = removed.includes(bridge) || (isKnown && earlier?.removed.includes(bridge));
+  const { removed, standing } = judgePartner(receiver, record, log, {
+    decisions: isBehind ? knownDecisions : '',
+    record: held?.standing?.record ?? null,
+    rulings: held?.standing?.rulings ?? [],
+  });
+  // A removed bridge could show a rival branch without the decision that removed it.
+  const isRival = !isComplete && !isBehind;
+  const isBanned = removed.includes(bridge) || (isRival && isKnown && earlier?.removed.includes(bridge));
   if (!record.bridges.some(({ peer }) => peer === bridge) || isBanned)
     refuse(because('report-not-from-bridge'));
 
@@ -87,17 +99,15 @@ export function mergeReport(receiver: Receiver, report: Report): Partner {
       isParty(offer.terms, key, record.genesis) && isParty(offer.terms, receiver.genesis, receiver.authority);
     if (isOurs && !offers.has(hash) && isSigned(hash, offer.signatures)) offers.set(hash, offer);
   }
-  const revocations = new Map((held?.revocations ?? []).map((one) => [one.peering, one]));
-  for (const one of report.revocations)
-    if (!revocations.has(one.peering) && isSigned(revocationHash(ids, one.peering), one.signatures))
-      revocations.set(one.peering, one);
   const byVersion = [...offers.values()].sort((left, right) => left.terms.version - right.terms.version);
+  const side = { offers: byVersion.slice(-MAX_PEERINGS), revocations: held?.revocations ?? [] };
   return {
     report,
     sinceWallUs,
     removed,
-    offers: byVersion.slice(-MAX_PEERINGS),
-    revocations: [...revocations.values()].slice(-MAX_PEERINGS),
+    offers: side.offers,
+    revocations: mergeRevocations(ids, authority, side, report.revocations),
+    standing,
   };
 }
 

@@ -17,6 +17,7 @@ import {
   optional,
   peer,
   record,
+  sinceVersion,
   text,
   upTo,
   type Of,
@@ -35,6 +36,7 @@ import { VERIFIED } from '../trust/attestation.ts';
 import { toJson } from '../kernel/json-shape.ts';
 import { ByteWriter, measureText } from '../kernel/bytes.ts';
 import { ledgerDocumentShape } from '../economy/ledger/documents.ts';
+import { rulingShape } from '../rulings/ruling.ts';
 import { charterShape } from '../governance/documents/documents.ts';
 
 export const DAY_US = 24 * 3_600_000_000;
@@ -47,6 +49,8 @@ export const MAX_BATCHES = 1_024;
 export const MAX_DRAFTS = 256;
 /** The number of peerings and of revocations that are kept for one partner. */
 export const MAX_PEERINGS = 64;
+/** The number of rulings on one cluster's bridges that a revocation list can hold. */
+export const MAX_BRIDGE_RULINGS = 1_024;
 /** The size limit of a board or a report as JSON. */
 export const MAX_BOARD_BYTES = 4_000_000;
 
@@ -160,15 +164,47 @@ export const reportShape = record({ ...reportFields, signature });
 /** A bridge's signed statement of its cluster's side of the relation with another cluster. */
 export type Report = Of<typeof reportShape>;
 
+const evidenceFields = {
+  /** The decision log, as in a report. */
+  decisions: text(MAX_BOARD_BYTES),
+  record: optional(clusterRecordShape),
+  /** Each attestor's latest ruling on each bridge. */
+  rulings: list(rulingShape, MAX_BRIDGE_RULINGS),
+};
+export const revocationListShape = record({
+  /** The genesis hashes of the cluster that the documents belong to, and of its partner. */
+  from: hash,
+  to: hash,
+  ...evidenceFields,
+  revocations: sideFields.revocations,
+});
+/** The signed documents with which a cluster takes rights away. The list itself is unsigned; see revocation-lists.ts. */
+export type RevocationList = Of<typeof revocationListShape>;
+
+const standingShape = record({
+  /** `decisions` is '' and `record` is null unless they are newer than those in the partner's report. */
+  ...evidenceFields,
+  /** The operators in office, and the number of them that must sign. */
+  operators: list(peer, MAX_OPERATORS),
+  threshold: integer,
+  /** The bridges in the newest record that no decision has removed. They need not have sent a report yet. */
+  contacts: list(peer, MAX_CLUSTER_BRIDGES),
+  /** The bridges that may forward only test requests. */
+  demoted: list(peer, MAX_CLUSTER_BRIDGES),
+});
+/** A partner's newest verified documents, and the operators and bridges that result from them (standing.ts). */
+export type Standing = Of<typeof standingShape>;
+
 export const partnerShape = record({
   report: reportShape,
   /** The start of the partner's current operator term. A report with an earlier term is refused. */
   sinceWallUs: integer,
-  /** The bridges in the record that the partner has removed by decision. */
+  /** The bridges in the report's record that a decision has removed, or that a newer record omits. */
   removed: list(peer, MAX_CLUSTER_BRIDGES),
   ...sideFields,
+  standing: sinceVersion(2, standingShape),
 });
-/** Another cluster: its latest report, and the verified offers and revocations of all its reports. */
+/** Another cluster: its latest report, and the verified offers and revocations of all its reports and revocation lists. */
 export type Partner = Of<typeof partnerShape>;
 
 export const boardShape = record({

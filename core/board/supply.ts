@@ -112,7 +112,19 @@ export function suppliedDocumentsOf(board: Board, given: NodeConfig): SuppliedDo
     gateways: admittedAs(['gateway']),
     podHosts: admittedAs(['pod-host']),
     formerBridges: formerBridgesOf(board),
+    partnerStandings: partnerStandingsOf(board),
   };
+}
+
+/** Returns the partners that have changed their operators or demoted a bridge, or null if there are none. */
+function partnerStandingsOf({ partners }: Board): SuppliedDocuments['partnerStandings'] {
+  const changed = [...partners].flatMap(([genesis, { report, standing }]) => {
+    if (standing === null) return [];
+    const { operators, demoted } = standing;
+    const isAsFounded = operators.join() === report.record.genesis.operators.join() && demoted.length === 0;
+    return isAsFounded ? [] : [{ genesis, operators, demoted }];
+  });
+  return changed.length === 0 ? null : changed;
 }
 
 /** Returns the bridges that only earlier records list, each with the date of the record that dropped it. */

@@ -6,7 +6,9 @@ import { hasVoidCertificate } from '../membership/affiliation.ts';
 import { isStarted } from '../membership/members.ts';
 import type { Seed } from '../schema/admission-documents.ts';
 import type { Board } from './board.ts';
-import { currentRecordOf } from './relations.ts';
+import { RevocationWriter } from './revocation-writer.ts';
+import type { RevocationList } from './shapes.ts';
+import { contactsOf, knownBridgesOf } from './standing.ts';
 import { hasAddress, isListedBridge } from './supply.ts';
 
 /** The interval at which a driver calls `SyncPlan.start`. */
@@ -25,13 +27,18 @@ interface Contact {
   readonly address: string;
 }
 
-/** A set of calls. `sync` calls all its contacts at once, and `report` tries them in turn until one answers. */
+/**
+ * A set of calls. `report` tries its contacts in turn until one answers. The other routes call all contacts at once:
+ * `sync` succeeds if all answer, and `revocations` if one confirms.
+ */
 export interface Round {
-  readonly route: 'sync' | 'admission' | 'report';
+  readonly route: 'sync' | 'admission' | 'report' | 'revocations';
   /** The partner's genesis hash, or '' within the cluster. */
   readonly partner: string;
   readonly contacts: readonly Contact[];
   readonly periodUs: number;
+  /** The list that a `revocations` round delivers. */
+  readonly list?: RevocationList;
 }
 
 /** The driver's copy of a board. */
@@ -47,6 +54,7 @@ interface Replica {
 export class SyncPlan {
   /** By route and partner. `dueUs` is null while the round runs. */
   private readonly timers = new Map<string, { inputs: string; dueUs: number | null; retryUs: number }>();
+  private readonly revocations = new RevocationWriter();
 
   /** Returns the rounds that are due. The driver must `finish` each of them. */
   start(replica: Replica, node: Node, monoUs: number): Round[] {
@@ -83,10 +91,18 @@ export class SyncPlan {
       sample(replica, liveContactsOf(board, node), isChanged ? FANOUT : 1),
     );
 
+    // Every member delivers revocations, because no bridge can be relied on to report its own removal (R5.2-7).
+    // The members share the repetitions, which serve a partner that has lost its board.
+    const repeatUs = PERIOD_US * Math.max(1, node.membership?.table.liveCount ?? 1);
+    for (const { list, key } of this.revocations.listsOf(board, node))
+      plan({ route: 'revocations', partner: list.to, periodUs: repeatUs, list }, key, () =>
+        knownBridgesOf(board.partners.get(list.to)!),
+      );
+
     if (bridge === null) return rounds;
     for (const [partner, held] of board.partners)
       plan({ route: 'report', partner, periodUs: PERIOD_US }, `${inputs} ${bridge.sessions.ownVersion}`, () =>
-        isListedBridge(board, self) ? sample(replica, currentRecordOf(held).bridges, FANOUT) : [],
+        isListedBridge(board, self) ? sample(replica, contactsOf(held), FANOUT) : [],
       );
     return rounds;
   }
@@ -96,7 +112,7 @@ export class SyncPlan {
     const timer = this.timers.get(route + partner)!;
     const isDone = hasSucceeded && route !== 'admission';
     timer.dueUs = monoUs + (isDone ? periodUs : timer.retryUs);
-    timer.retryUs = isDone ? SECOND_US : Math.min(periodUs, 1.5 * timer.retryUs);
+    timer.retryUs = isDone ? SECOND_US : Math.min(periodUs, PERIOD_US, 1.5 * timer.retryUs);
   }
 }
 

@@ -7,7 +7,7 @@
  */
 import { sendOwnTestimony } from '../directory/trust-reports.ts';
 import type { Feature, Step } from '../feature/feature.ts';
-import { integer, trailingField, list, optional, peer, record, type Of } from '../kernel/shape.ts';
+import { integer, trailingField, list, optional, peer, record, text, type Of } from '../kernel/shape.ts';
 import { announceTo } from '../membership/announcing.ts';
 import { expelBackdated, isOwnAdmitted, renewOwn } from '../membership/expiry.ts';
 import { hasLeft } from '../membership/affiliation.ts';
@@ -15,8 +15,13 @@ import { startDetector } from '../membership/detector.ts';
 import { isStarted, liveMembersOf } from '../membership/members.ts';
 import { resumeJoining } from '../membership/push-pull.ts';
 import { replaceAgreements } from '../peering/border.ts';
-import { certificateShape, MAX_SEEDS, seedShape } from '../schema/admission-documents.ts';
-import { clusterRecordShape, peeringShape, revocationShape } from '../schema/border-documents.ts';
+import { certificateShape, MAX_OPERATORS, MAX_SEEDS, seedShape } from '../schema/admission-documents.ts';
+import {
+  clusterRecordShape,
+  MAX_CLUSTER_BRIDGES,
+  peeringShape,
+  revocationShape,
+} from '../schema/border-documents.ts';
 import { kindOf } from '../schema/kinds.ts';
 import { attestationShape, MAX_ATTESTATIONS, name } from '../schema/manifest.ts';
 import { CONTROL } from '../schema/message-classes.ts';
@@ -46,6 +51,17 @@ const gateways = trailingField(list(peer, MAX_ADMITTED));
 const podHosts = trailingField(list(peer, MAX_ADMITTED));
 /** The bridges that earlier records of this cluster listed, each with the date of the record that dropped it. */
 const formerBridges = trailingField(list(record({ bridge: peer, untilWallUs: integer }), MAX_ADMITTED));
+/** The current operators and the demoted bridges of partners. A partner that is not listed has its founders in office. */
+const partnerStandings = trailingField(
+  list(
+    record({
+      genesis: text(64),
+      operators: list(peer, MAX_OPERATORS),
+      demoted: list(peer, MAX_CLUSTER_BRIDGES),
+    }),
+    MAX_PARTNERS,
+  ),
+);
 const savedShape = record({ admitted, departed });
 
 /** Values that override the configuration fields of the same names. */
@@ -64,6 +80,7 @@ const stateShape = record({
   gateways,
   podHosts,
   formerBridges,
+  partnerStandings,
 });
 type State = Of<typeof stateShape>;
 
@@ -79,6 +96,7 @@ const documentsBody = record({
   gateways,
   podHosts,
   formerBridges,
+  partnerStandings,
 });
 export type SuppliedDocuments = Of<typeof documentsBody>;
 
@@ -114,6 +132,7 @@ export const documents: Feature<State, Of<typeof savedShape>> = {
       gateways: null,
       podHosts: null,
       formerBridges: null,
+      partnerStandings: null,
     }),
   configure: (state, { genesis }) => ({
     ...state.overrides,
@@ -124,6 +143,7 @@ export const documents: Feature<State, Of<typeof savedShape>> = {
     keyHosts: state.keyHosts ?? [],
     podHosts: state.podHosts ?? [],
     formerBridges: state.formerBridges ?? [],
+    partnerStandings: state.partnerStandings ?? [],
     ...(state.gateways && { gateways: state.gateways }),
   }),
 };
@@ -139,6 +159,7 @@ function onDocuments(step: Step<State>, body: SuppliedDocuments): void {
     gateways: body.gateways ?? null,
     podHosts: body.podHosts ?? null,
     formerBridges: body.formerBridges ?? null,
+    partnerStandings: body.partnerStandings ?? null,
   };
   step.keep('admitted', saved);
   if (isAdmitted(node.pure, node.config.genesis, certificate, node.self, now)) {

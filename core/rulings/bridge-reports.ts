@@ -1,6 +1,6 @@
 /**
- * Tells peered clusters which local bridges are demoted. Those clusters cannot verify this cluster's rulings, so they
- * avoid a bridge while any bridge of this cluster reports it as demoted.
+ * Tells peered clusters which local bridges are demoted. They avoid a bridge while any bridge of this cluster
+ * reports it as demoted. A sole bridge could stay silent, so members also deliver the rulings (../board/revocation-lists.ts).
  */
 import type { Node } from '../feature/node.ts';
 import type { Peer } from '../kernel/peers.ts';
@@ -41,8 +41,10 @@ export function onBridgeReport(step: RulingsStep, reporter: Peer, report: Bridge
     step.keep(`report/${pure.idOf(reporter)}`, { ...NO_RECORD, report: { reporter, report } });
 }
 
-/** Returns true if `peer` is reported as demoted by a bridge that is still listed in its cluster's record. */
-export function isReportedDemoted({ features, bridge }: Node, cluster: string, peer: Peer): boolean {
+/** Returns true if `peer` is demoted by a delivered ruling, or according to a bridge that its cluster's record still lists. */
+export function isReportedDemoted({ config, features, bridge }: Node, cluster: string, peer: Peer): boolean {
+  if (config.partnerStandings?.some((one) => one.genesis === cluster && one.demoted.includes(peer)))
+    return true;
   const reports = features.rulings?.reports;
   if (reports === undefined || reports.size === 0) return false;
   return bridge!.sessions.sessions.some(

@@ -132,6 +132,12 @@ export interface NodeConfig {
   readonly podHosts?: readonly Peer[];
   /** The bridges that the cluster's record has dropped, and when. Empty without a board. */
   readonly formerBridges?: readonly { readonly bridge: Peer; readonly untilWallUs: number }[];
+  /** The current operators and demoted bridges of the partners that have changed either, by genesis hash. */
+  readonly partnerStandings?: readonly {
+    readonly genesis: string;
+    readonly operators: readonly Peer[];
+    readonly demoted: readonly Peer[];
+  }[];
   /** The admissions on the cluster's board. */
   readonly admitted?: readonly { readonly subject: Peer; readonly untilWallUs: number }[];
   /** The admitted gateways on the cluster's board, whether or not they run. */

@@ -190,12 +190,17 @@ export class BoardReplica {
     });
   }
 
+  /** Passes the board's changes to the core, and stores them. */
+  applyChanges(): void {
+    const { node } = this.live.driver;
+    const inputs = `${supplyKeyOf(this.board, node, this.hasLeft)} ${Math.floor(performance.now() / RESUPPLY_MS)}`;
+    if (inputs !== this.applied) this.apply();
+    this.applied = inputs;
+  }
+
   private tick(): void {
     try {
-      const { node } = this.live.driver;
-      const inputs = `${supplyKeyOf(this.board, node, this.hasLeft)} ${Math.floor(performance.now() / RESUPPLY_MS)}`;
-      if (inputs !== this.applied) this.apply();
-      this.applied = inputs;
+      this.applyChanges();
       this.followWish();
       submitCouncilCharter(this);
       this.sync.tick();

@@ -1,4 +1,4 @@
-/** A bridge's exchange of reports with the bridges of other clusters. */
+/** A bridge's exchange of reports with the bridges of other clusters, and its intake of their revocation lists. */
 import type { Shape } from '../../core/kernel/shape.ts';
 import { genesisShape } from '../../core/schema/admission-documents.ts';
 import { genesisHash } from '../../core/trust/genesis.ts';
@@ -7,12 +7,20 @@ import { fromJson } from '../base/json-shape.ts';
 import type { LiveNode } from '../node/live-node.ts';
 import type { Contact } from '../net/peer-tls.ts';
 import { callPeer } from './peer-calls.ts';
-import { mergeReport } from '../../core/board/reports.ts';
+import {
+  deliveryShape,
+  receiptShape,
+  RevocationIntake,
+  signReceipt,
+} from '../../core/board/revocation-intake.ts';
+import { revocationListIn } from '../../core/board/revocation-lists.ts';
+import { mergeReport, type Receiver } from '../../core/board/reports.ts';
 import {
   ClusterError,
   jsonOf,
   partnerShape,
   reportShape,
+  revocationListShape,
   draftsShape,
   type Draft,
 } from '../../core/board/shapes.ts';
@@ -29,6 +37,7 @@ export class PartnerExchange {
   private readonly live: LiveNode;
   private readonly board: LiveBoard;
   private readonly writer = new ReportWriter();
+  private readonly intake = new RevocationIntake();
 
   constructor(live: LiveNode, board: LiveBoard) {
     this.live = live;
@@ -82,25 +91,51 @@ export class PartnerExchange {
       : read().filter(({ terms }) => councilCharterOf(terms, relation.name) !== null);
   }
 
-  /**
-   * Merges a report from outside the cluster, and returns its cluster's genesis hash. `check` may refuse that cluster.
-   * The report is first verified with a table of ids of its own, so that invalid reports cannot fill the node's table.
-   */
+  /** Merges a report from outside the cluster, and returns its cluster's genesis hash. `check` may refuse that cluster. */
   receive(json: unknown, check: (genesis: string) => void): string {
     const { board } = this;
     const ids = new LiveIds([]);
-    const copy = <T>(shape: Shape<T>, value: T): T =>
-      fromJson(shape, jsonOf(shape, value, board.ids), ids, 'copy');
     const report = fromJson(reportShape, json, ids, 'report');
     const sender = genesisHash(ids, report.record.genesis);
     check(sender);
-    const known = board.partners.get(sender);
-    const held = known === undefined ? undefined : copy(partnerShape, known);
-    const partners = new Map(held === undefined ? [] : [[sender, held]]);
-    const authority = copy(genesisShape, board.authority);
-    if (mergeReport({ ids, genesis: board.genesis, authority, partners, wallUs: wallUs() }, report) !== held)
+    const receiver = this.copyFor(sender, ids);
+    if (mergeReport(receiver, report) !== receiver.partners.get(sender))
       board.mergeReport(fromJson(reportShape, json, board.ids.forStrangers, 'report'));
     return sender;
+  }
+
+  /** Merges a revocation list that the key `caller` has delivered, and returns the signed receipt as JSON. */
+  receiveRevocations(json: unknown, caller: string): unknown {
+    const { board } = this;
+    const ids = new LiveIds([]);
+    const delivery = fromJson(deliveryShape, json, ids, 'the body');
+    const { from } = delivery.list;
+    const merged = this.intake.verify(
+      this.copyFor(from, ids),
+      delivery,
+      ids.peerOf(caller),
+      performance.now() * 1_000,
+    );
+    if (merged !== null) {
+      const verified = jsonOf(revocationListShape, revocationListIn(merged, ids), ids);
+      board.mergeRevocationList(fromJson(revocationListShape, verified, board.ids.forStrangers, 'list'));
+    }
+    return jsonOf(receiptShape, signReceipt(board, from, signerOf(this.live.identity, board.ids)), board.ids);
+  }
+
+  /** Copies a partner's entry to another table of ids. Documents are first verified there, so that invalid ones cannot fill the node's table. */
+  private copyFor(genesis: string, ids: LiveIds): Receiver {
+    const { board } = this;
+    const copy = <T>(shape: Shape<T>, value: T): T =>
+      fromJson(shape, jsonOf(shape, value, board.ids), ids, 'copy');
+    const held = board.partners.get(genesis);
+    return {
+      ids,
+      genesis: board.genesis,
+      authority: copy(genesisShape, board.authority),
+      partners: new Map(held === undefined ? [] : [[genesis, copy(partnerShape, held)]]),
+      wallUs: wallUs(),
+    };
   }
 
   /** Returns the signed report as JSON. */

@@ -19,7 +19,7 @@ export class PeerUnreachable extends ClusterError {}
 export async function callPeer(
   identity: Identity,
   { id, address }: Contact,
-  route: 'apply' | 'admission' | 'sync' | 'report',
+  route: 'apply' | 'admission' | 'sync' | 'report' | 'revocations',
   body: object,
 ): Promise<Record<string, unknown>> {
   let fields: Record<string, unknown>;

@@ -6,6 +6,7 @@ import { jsonReader } from '../http/base/json-body.ts';
 import { peerIdOf } from '../net/peer-tls.ts';
 import type { LiveNode } from '../node/live-node.ts';
 import * as operations from './operations.ts';
+import { receiveRevocations, relayRevocations } from './revocation-routes.ts';
 import { clusterOf, type BoardReplica } from './board-replica.ts';
 import { ClusterError, MAX_BOARD_BYTES } from '../../core/board/shapes.ts';
 
@@ -19,7 +20,7 @@ const readLarge = jsonReader(`${MAX_BOARD_BYTES}b`);
 const readReport = jsonReader('1mb');
 const readSmall = jsonReader('32kb');
 
-/** The route policy decides who reaches each route. The last three are open to any node key, and check it themselves. */
+/** The route policy decides who reaches each route. The last four are open to any node key, and check it themselves. */
 export function routeCluster(app: Express, live: LiveNode): void {
   const handle =
     (operation: Operation, isForNodes = false): RequestHandler =>
@@ -40,10 +41,12 @@ export function routeCluster(app: Express, live: LiveNode): void {
   app.post('/v1/cluster', readLarge, handle(operations.submit));
   app.post('/v1/cluster/invitations', readSmall, handle(operations.invite));
   app.post('/v1/cluster/partners', readSmall, handle(operations.introduce));
+  app.post('/v1/cluster/partners/revocations', readReport, handle(relayRevocations));
   app.post('/v1/cluster/sync', readLarge, handle(operations.sync, true));
   app.post('/v1/cluster/apply', readSmall, handle(operations.apply, true));
   app.post('/v1/cluster/admission', readSmall, handle(operations.admission, true));
   app.post('/v1/cluster/report', readReport, handle(operations.report, true));
+  app.post('/v1/cluster/revocations', readReport, handle(receiveRevocations, true));
 }
 
 export function replicaOf(live: LiveNode): BoardReplica {

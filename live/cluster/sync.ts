@@ -1,11 +1,12 @@
-/** Outgoing board traffic: members exchange boards, bridges exchange reports, and applicants poll for admission. */
+/** Outgoing board traffic: members exchange boards and deliver revocations, bridges exchange reports, and applicants poll for admission. */
 import { certificateShape } from '../../core/schema/admission-documents.ts';
 import { isRemoved } from '../../core/trust/genesis.ts';
 import { fromJson, JsonError } from '../base/json-shape.ts';
 import type { Contact } from '../net/peer-tls.ts';
 import { callPeer, KeyRefused } from './peer-calls.ts';
 import type { BoardReplica } from './board-replica.ts';
-import { boardShape, ClusterError } from '../../core/board/shapes.ts';
+import { deliverRevocations } from './revocation-delivery.ts';
+import { boardShape, ClusterError, type RevocationList } from '../../core/board/shapes.ts';
 import { liveContactsOf, SyncPlan, type Round } from '../../core/board/sync-plan.ts';
 
 /** A member that has just started refuses the nodes that it does not know yet, but not for this long. */
@@ -19,6 +20,7 @@ export class Sync {
   private readonly replica: BoardReplica;
   private readonly plan = new SyncPlan();
   private readonly partnerErrors = new Map<string, string>();
+  private readonly deliveryErrors = new Map<string, string>();
 
   constructor(replica: BoardReplica) {
     this.replica = replica;
@@ -41,7 +43,8 @@ export class Sync {
     return (await Promise.all(calls)).includes(true);
   }
 
-  private run({ route, partner, contacts }: Omit<Round, 'periodUs'>): Promise<boolean> {
+  private run({ route, partner, contacts, list }: Omit<Round, 'periodUs'>): Promise<boolean> {
+    if (list !== undefined) return this.deliver(list);
     const named = contacts.map(({ peer, address }) => ({ id: this.replica.live.ids.idOf(peer), address }));
     if (route === 'admission') return this.pollAdmission(named[0]);
     return route === 'sync' ? this.withMembers(named) : this.withPartner(partner, named);
@@ -83,6 +86,16 @@ export class Sync {
     if (error !== null && error !== this.partnerErrors.get(genesis))
       log.warn({ cluster: other.cluster, reason: error }, 'cannot exchange documents with another cluster');
     this.partnerErrors.set(genesis, error ?? '');
+    return error === null;
+  }
+
+  private async deliver(list: RevocationList): Promise<boolean> {
+    const { board, live, log } = this.replica;
+    const error = await this.attempt(async () => void (await deliverRevocations(live.identity, board, list)));
+    const { cluster } = board.partners.get(list.to)!.report.record.genesis;
+    if (error !== null && error !== this.deliveryErrors.get(list.to))
+      log.warn({ cluster, reason: error }, 'cannot deliver revocations to another cluster; retrying');
+    this.deliveryErrors.set(list.to, error ?? '');
     return error === null;
   }
 

@@ -9,6 +9,7 @@ import { ClusterError } from '../../core/board/shapes.ts';
 import { explain } from '../../core/wording/reason.ts';
 import { routeKeptEntries } from '../http/economy/kept-entries-http.ts';
 import * as operations from '../cluster/operations.ts';
+import { relayRevocations } from '../cluster/revocation-routes.ts';
 import { type Operation, replicaOf, bodyOf } from '../cluster/routes.ts';
 
 export function routeClusterAdmin(app: Express, host: AdminHost): void {
@@ -27,6 +28,7 @@ export function routeClusterAdmin(app: Express, host: AdminHost): void {
   app.post('/v1/cluster', handle(operations.submit));
   app.post('/v1/cluster/invitations', handle(operations.invite));
   app.post('/v1/cluster/partners', handle(operations.introduce));
+  app.post('/v1/cluster/partners/revocations', handle(relayRevocations));
   app.get(
     '/v1/cluster/membership',
     handle(({ isMember, joinFault: joinError, live }) => ({

@@ -39,7 +39,6 @@ export interface Note extends Pick<Finding, 'message' | 'remedy'> {
     | 'clock-unconfirmed'
     | 'certificate-name'
     | 'record-unsigned'
-    | 'bridge-removed'
     | 'upstream-name';
 }
 

@@ -152,5 +152,6 @@ function introduce(from: LiveBoard, to: LiveBoard, terms: PeeringTerms, nodes: r
     sinceWallUs: presentSinceWallUs(authority),
     removed: bridges.filter((peer) => isRemoved(authority, peer)),
     ...side,
+    standing: null,
   });
 }

@@ -8,11 +8,10 @@ export function arePeered(world: World, left: string, right: string, atUs = worl
   return !isCutOff(world, left, atUs) && !isCutOff(world, right, atUs);
 }
 
-/** Returns true if decisions have removed each of a cluster's bridges. Partners' boards do not take their word that a removal has ended. */
-function isCutOff({ boards, machines, settlements }: World, cluster: string, atUs: number): boolean {
-  if (boards === null) return false;
+/** Returns true if decisions in force have removed each of a cluster's bridges. */
+function isCutOff({ machines, settlements }: World, cluster: string, atUs: number): boolean {
   const bridges = machines.filter(({ spec }) => spec.cluster === cluster && spec.types.includes('bridge'));
-  return bridges.length > 0 && bridges.every((bridge) => settlements.wasRemoved(bridge, atUs));
+  return bridges.length > 0 && bridges.every((bridge) => settlements.isRemoved(bridge, atUs));
 }
 
 /** Returns the subset of `clusters` that is reachable from `from` over peerings, plus `from` itself. */

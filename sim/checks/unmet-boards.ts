@@ -18,6 +18,7 @@ export function unmetByBoards(world: World, machines: readonly Machine[]): strin
   const bridged = new Set(
     members.filter(({ machine }) => machine.node.bridge !== null).map(({ machine }) => machine.spec.cluster),
   );
+  const running = new Set(members.map(({ machine }) => machine.spec.cluster));
   return wanted.flatMap((replica) => {
     const { spec, cluster } = replica.machine;
     const others = members.filter(({ machine }) => machine.cluster === cluster);
@@ -25,7 +26,7 @@ export function unmetByBoards(world: World, machines: readonly Machine[]): strin
       return [
         ...missingItems(world, replica, others),
         ...wrongDrafts(world, replica, others),
-        ...missingPeerings(world, replica.machine, bridged),
+        ...missingPeerings(world, replica.machine, bridged, running),
       ];
     const isDue =
       spec.isAdmitted !== false &&
@@ -129,10 +130,13 @@ function missingPeerings(
   { peerings, nowUs }: World,
   { node, spec }: Machine,
   bridged: ReadonlySet<string>,
+  running: ReadonlySet<string>,
 ): string[] {
   const agreements = node.bridge === null ? node.config.peerings : [...node.bridge.agreements.held.values()];
   return [...peerings.latestOf(spec.cluster, nowUs)].flatMap(([other, { version, withdrawnUs }]) => {
-    if (!bridged.has(spec.cluster) || !bridged.has(other)) return [];
+    // Terms travel only between bridges, but any member delivers the end of a peering.
+    const senders = nowUs >= withdrawnUs ? running : bridged;
+    if (!bridged.has(spec.cluster) || !senders.has(other)) return [];
     const held = agreements.find(
       ({ peering: { left, right }, revocation }) =>
         revocation === null && [left.cluster, right.cluster].includes(other),

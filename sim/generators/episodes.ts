@@ -17,6 +17,7 @@ import { drawHabits, type Habits } from './workload/habits.ts';
 import { drawRequiredRegions } from './pods/required-regions.ts';
 import { drawLinkCuts } from './faults/topology-faults.ts';
 import { drawIsolatedRestart } from './membership/isolated-restarts.ts';
+import { withBridgeRemovals } from './governance/bridge-removals.ts';
 import { withHostRemovals } from './pods/host-removals.ts';
 import { drawHostFailures } from './pods/host-failures.ts';
 import { drawFullDisks } from './economy/billing.ts';
@@ -171,6 +172,7 @@ export function addGovernance(
     ...withAuthorityProposals(scenario, window, withHostRemovals(scenario, window, proposed ?? {}), releases),
   };
   if (isOn) Object.assign(deciding, withCloseVotes(scenario, window.untilUs, deciding));
+  Object.assign(deciding, withBridgeRemovals(scenario, window, deciding));
   if (isOn && !profile.isQuiet) {
     const loss = drawLostValidators(scenario, deciding, window);
     if (loss !== null && schedule.add(loss)) Object.assign(deciding, loss.deciding);

@@ -51,6 +51,7 @@ import {
   replacesPodHost,
 } from './profiles.ts';
 import { withAudits } from './audits.ts';
+import { withNeededBoards } from '../scenario/governance/bridge-removals.ts';
 import { withBoards } from './boards.ts';
 import { drawIndependent, limitClockFaults, swarmOf } from './independent.ts';
 import {
@@ -366,7 +367,10 @@ export function underSchedule(
     expectations,
   };
   const recovery = skipsRecovery === true ? {} : { calm: scenario.calm ?? DEFAULT_RECOVERY };
-  return planRecoveryPhase({ ...applied, ...withoutLate(applied), ...recovery }, scenario.calm === undefined);
+  return planRecoveryPhase(
+    withNeededBoards({ ...applied, ...withoutLate(applied), ...recovery }),
+    scenario.calm === undefined,
+  );
 }
 
 function withVotingBodies(

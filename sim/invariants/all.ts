@@ -65,6 +65,7 @@ import { JoinAndLeaveCheck } from './membership/join-and-leave.ts';
 import type { Invariant } from './support/invariant.ts';
 import { MessageConservationCheck } from './runtime/message-conservation.ts';
 import { FalseDeathCheck } from './membership/false-death.ts';
+import { RemovedBridgesCheck } from './federation/removed-bridges.ts';
 import { SingleCrossingCheck } from './federation/single-crossing.ts';
 import { SingleOutcomeCheck } from './requests/single-outcome.ts';
 import { ProtocolUpgradeCheck } from './governance/protocol-upgrade.ts';
@@ -164,6 +165,7 @@ const CLASSES = [
   BoardSpreadCheck,
   MonotonicClocksCheck,
   ExportedModelsCheck,
+  RemovedBridgesCheck,
   SingleCrossingCheck,
   ClusterRecordsCheck,
   BridgeSessionsCheck,

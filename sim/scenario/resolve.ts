@@ -12,6 +12,7 @@ import type { Problems } from './problems.ts';
 import { recoveryPhaseSchema, expectSchema } from './expect/expect-schema.ts';
 import { resolveRecoveryPhase, resolveExpect } from './expect/resolve-expect.ts';
 import { federationGovernanceSchema } from './governance/governance-schema.ts';
+import { withNeededBoards } from './governance/bridge-removals.ts';
 import { listIdleDecisions } from './governance/idle-decisions.ts';
 import { resolveGovernance } from './governance/resolve-governance.ts';
 import { economySchema } from './economy/economy-schema.ts';
@@ -103,7 +104,8 @@ export function resolveSections(
   if (!problems.isAggregate) checkMessageLevel(reader.main, duration, problems);
   const start = reader.required('start', shape.start);
   const startsWithinUs = reader.required('startsWithin', shape.startsWithin) ?? 0;
-  const hasBoards = reader.required('boards', shape.boards) === true;
+  const boards = reader.required('boards', shape.boards);
+  const hasBoards = boards === true;
   const sharing =
     reader.required('sharedAccounts', shape.sharedAccounts) === true
       ? ({ hasSharedAccounts: true } as const)
@@ -206,7 +208,7 @@ export function resolveSections(
   if (problems.list.length > 0) return null;
   const hasTracePieces =
     !problems.isAggregate && changed.pieceUs === undefined && streamsOnlyTraces(workloads);
-  const scenario: ResolvedScenario = {
+  const stated: ResolvedScenario = {
     format: 1,
     name: name!,
     about: (about ?? '').trim(),
@@ -252,6 +254,7 @@ export function resolveSections(
     ...(recovery === null ? {} : { calm: recovery }),
     ...observers,
   };
+  const scenario = boards === false || problems.isAggregate ? stated : withNeededBoards(stated);
   const aggregate = problems.isAggregate ? resolveAggregate(reader, scenario, problems) : {};
   const { notes, decimals } = problems;
   notes.push(

@@ -97,6 +97,8 @@ export const POLICY_ROUTES: Groups = {
     'POST /v1/cluster': 'Adds signed admissions, renewals, peerings and drafts to the board.',
     'POST /v1/cluster/invitations': 'Issues an invitation for a node to join, or for a cluster to peer.',
     'POST /v1/cluster/partners': 'Makes this bridge contact the cluster that issued a peering invitation.',
+    'POST /v1/cluster/partners/revocations':
+      "Delivers a [revocation list](../internals/cluster-board.md#revocation-lists) from this node, and returns the partner's receipt.",
     'POST /v1/survey':
       "Collects the nodes' measurements for [`cluster export`](operations.md#exporting-a-scenario).",
     'POST /v1/dashboard/logins': 'Returns a token for one login to the dashboard.',
@@ -111,6 +113,8 @@ export const POLICY_ROUTES: Groups = {
       "Merges the caller's board, or returns this node's board if their hashes differ.",
     'POST /v1/cluster/report':
       'Exchanges cluster records, decisions and peerings with another cluster. A new partner presents its invitation.',
+    'POST /v1/cluster/revocations':
+      "Stores a partner's [revocation list](../internals/cluster-board.md#revocation-lists), and returns a signed receipt.",
     'GET /v1/contents/:hash':
       'Downloads a [large blob](../internals/transport.md#large-blobs), or a range of it. Needs the bearer token from the message that named the blob.',
     'GET /v1/reports/service':
@@ -173,6 +177,7 @@ export const OTHER_ROUTES: Groups = {
     'POST /v1/cluster': 'Adds signed documents to the board, as on the user port.',
     'POST /v1/cluster/invitations': 'Issues an invitation, as on the user port.',
     'POST /v1/cluster/partners': 'Contacts another cluster, as on the user port.',
+    'POST /v1/cluster/partners/revocations': 'Delivers a revocation list, as on the user port.',
     'GET /v1/cluster/membership':
       'Returns whether the node is a member, why it cannot join, and the data that it has yet to hand over.',
     'POST /v1/cluster/leave': "Hands over the node's data and leaves the cluster, for `node leave`.",

@@ -21,7 +21,7 @@ const ASSIGNED: Readonly<Record<string, readonly string[]>> = {
     'demotion-honoured',
   ],
   streaming: ['streams-whole', 'cancels-obeyed'],
-  'signed-boards': ['boards-signed', 'signatures-spread', 'capacity-used'],
+  'signed-boards': ['boards-signed', 'signatures-spread', 'removals-delivered', 'capacity-used'],
   'one-script': ['shares-fair'],
   'captured-vouchers': ['quarantine-holds', 'trust-earned'],
   'two-customers': [

@@ -37,8 +37,10 @@ export function isParty({ node }: SettlementStep, { left, right }: Account, peer
   return isBridgeOf(node, left, peer) || isBridgeOf(node, right, peer);
 }
 
-/** Returns true for a current operator. For another cluster, whose votes are unknown here, the founders are used. */
+/** Returns true for a current operator. A partner's founders are in office until its decision log says otherwise. */
 function isInOfficeAt(node: Node, cluster: string, peer: Peer): boolean {
+  const standing = node.config.partnerStandings?.find(({ genesis }) => genesis === cluster);
+  if (standing !== undefined) return standing.operators.includes(peer);
   const genesis = genesisOf(node, cluster);
   return genesis !== undefined && isOperatorInOffice({ genesis }, peer);
 }

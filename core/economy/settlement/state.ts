@@ -210,14 +210,17 @@ export function hashItems({ node }: SettlementStep, pages: readonly (readonly St
 /** Number of a cluster's bridges that receive every entry of an account. The others store only their own. */
 const REPLICAS = 2;
 
-/** Ranks a cluster's bridges for an account. The first is the signer. */
+/** Ranks a cluster's bridges for an account. The first is the signer. Both clusters skip removed bridges. */
 export function rankBridges(
   { node }: Pick<SettlementStep, 'node'>,
   { left, right }: Account,
   cluster: string,
 ): Peer[] {
-  const { directory } = node.bridge!;
-  const bridges = directory.entries.get(cluster)?.record.bridges ?? [];
+  const { directory, agreements } = node.bridge!;
+  const listed = directory.entries.get(cluster)?.record.bridges ?? [];
+  // A partner's record arrives without its removed bridges.
+  const bridges =
+    cluster === agreements.own ? listed.filter((one) => !isRemoved(node.config.genesis, one.peer)) : listed;
   if (bridges.length === 1) return [bridges[0].peer];
   const placeOf = (bridge: Peer): string => hashDocument(node.pure, placeShape, { left, right, bridge });
   return bridges

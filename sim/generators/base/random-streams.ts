@@ -62,6 +62,7 @@ export const STREAM_KEYS = {
   maintenance: 852,
   submittedVouches: 853,
   boards: 854,
+  bridgeRemovals: 5271,
   audits: 856,
   countings: 901,
   fullValidators: 902,

@@ -1,5 +1,15 @@
 import {
+  deliveryShape,
+  isConfirmed,
+  receiptShape,
+  signReceipt,
+  type Delivery,
+  type Receipt,
+} from '../../../core/board/revocation-intake.ts';
+import { revocationListIn } from '../../../core/board/revocation-lists.ts';
+import {
   boardShape,
+  ClusterError,
   EMPTY_BOARD,
   reportShape,
   type BoardContents,
@@ -10,6 +20,7 @@ import { CALL_TIMEOUT_US, type Round } from '../../../core/board/sync-plan.ts';
 import { DOCUMENTS } from '../../../core/documents/documents.ts';
 import { sizeOfValue } from '../../../core/kernel/document-codec.ts';
 import { Envelope } from '../../../core/kernel/envelope.ts';
+import type { Peer } from '../../../core/kernel/peers.ts';
 import { peer } from '../../../core/kernel/shape.ts';
 import { SECOND_US } from '../../../core/kernel/time.ts';
 import { LEFT } from '../../../core/membership/member.ts';
@@ -25,7 +36,9 @@ type Message =
   | { readonly kind: 'pull'; readonly digest: string; readonly board: BoardContents }
   | { readonly kind: 'push' | 'apply'; readonly board: BoardContents }
   | { readonly kind: 'admit'; readonly certificate: Certificate; readonly board: BoardContents }
-  | { readonly kind: 'report' | 'reply'; readonly report: Report };
+  | { readonly kind: 'report' | 'reply'; readonly report: Report }
+  | { readonly kind: 'revocations'; readonly delivery: Delivery }
+  | { readonly kind: 'receipt'; readonly receipt: Receipt };
 
 interface OpenRound {
   readonly caller: Replica;
@@ -57,7 +70,8 @@ export class Calls implements Actor {
   begin(caller: Replica, round: Round): void {
     const open = { caller, startCount: caller.machine.startCount, round, ended: 0, failed: 0 };
     if (round.contacts.length === 0) caller.plan.finish(round, true, this.world.nowUs);
-    else if (round.route === 'sync') round.contacts.forEach((_, place) => this.call(open, place));
+    else if (round.route === 'sync' || round.route === 'revocations')
+      round.contacts.forEach((_, place) => this.call(open, place));
     else this.call(open, 0);
   }
 
@@ -70,7 +84,7 @@ export class Calls implements Actor {
     else if (flight.isLost) this.send(flight);
     else if (!to.isRunning) this.end(open, false);
     else {
-      const next = receive(flight);
+      const next = receive(flight, this.world.nowUs);
       to.apply();
       if (typeof next === 'boolean') this.end(open, next);
       else this.send({ ...flight, from: to, to: from, message: next });
@@ -95,6 +109,10 @@ export class Calls implements Actor {
     if (!hasSucceeded) open.failed++;
     if (round.route === 'sync') {
       if (isLast) caller.plan.finish(round, open.failed === 0, this.world.nowUs);
+    } else if (round.route === 'revocations') {
+      const isFirstReceipt = hasSucceeded && open.ended - open.failed === 1;
+      if (isFirstReceipt || open.failed === round.contacts.length)
+        caller.plan.finish(round, hasSucceeded, this.world.nowUs);
     } else if (isLast || hasSucceeded) caller.plan.finish(round, hasSucceeded, this.world.nowUs);
     else this.call(open, open.ended);
   }
@@ -131,12 +149,18 @@ export class Calls implements Actor {
 
 function sizeOf(message: Message): number {
   if (message.kind === 'digest') return message.digest.length;
+  if (message.kind === 'revocations') return sizeOfValue(deliveryShape, message.delivery);
+  if (message.kind === 'receipt') return sizeOfValue(receiptShape, message.receipt);
   return 'board' in message
     ? sizeOfValue(boardShape, message.board)
     : sizeOfValue(reportShape, message.report);
 }
 
-function requestOf(from: Replica, { route, partner }: Round): Message {
+function requestOf(from: Replica, { route, partner, list }: Round): Message {
+  if (list !== undefined) {
+    const certificate = from.board.grants.get(from.machine.node.self)?.certificate ?? null;
+    return { kind: 'revocations', delivery: from.translate(deliveryShape, { list, certificate }) };
+  }
   if (route === 'sync') return { kind: 'digest', digest: from.board.digest };
   if (route === 'report')
     return { kind: 'report', report: from.translate(reportShape, from.reportFor(partner)) };
@@ -146,7 +170,7 @@ function requestOf(from: Replica, { route, partner }: Round): Message {
 }
 
 /** Returns the next message of a call or, at its end, whether the call has succeeded. */
-function receive({ from, to, message }: Flight): Message | boolean {
+function receive({ open, from, to, message }: Flight, nowUs: number): Message | boolean {
   const { board } = to;
   const { node } = to.machine;
   const sender = to.translate(peer, from.machine.peer);
@@ -183,5 +207,24 @@ function receive({ from, to, message }: Flight): Message | boolean {
       return { kind: 'reply', report: to.translate(reportShape, to.reportFor(from.board.genesis)) };
     case 'reply':
       return board.tryReport(to.translate(reportShape, message.report));
+    case 'revocations':
+      return receiveRevocations(to, to.translate(deliveryShape, message.delivery), sender, nowUs);
+    case 'receipt':
+      return isConfirmed(board, open.round.list!, to.translate(receiptShape, message.receipt));
   }
+}
+
+/** A node with a full disk applies the list, but does not confirm it. */
+function receiveRevocations(at: Replica, delivery: Delivery, sender: Peer, nowUs: number): Message | false {
+  const { board } = at;
+  try {
+    const merged = at.intake.verify(board, delivery, sender, nowUs);
+    if (merged !== null) board.mergeRevocationList(revocationListIn(merged, board.ids));
+  } catch (error) {
+    if (error instanceof ClusterError) return false;
+    throw error;
+  }
+  at.apply();
+  const receipt = signReceipt(board, delivery.list.from, at.signer);
+  return at.isStored && { kind: 'receipt', receipt: at.translate(receiptShape, receipt) };
 }

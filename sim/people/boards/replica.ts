@@ -1,5 +1,6 @@
 import { Board, type BoardContext } from '../../../core/board/board.ts';
 import { ReportWriter } from '../../../core/board/report-writer.ts';
+import { RevocationIntake } from '../../../core/board/revocation-intake.ts';
 import {
   boardShape,
   EMPTY_BOARD,
@@ -48,6 +49,7 @@ export class Replica implements BoardContext {
   readonly machine: Machine;
   board: Board;
   plan = new SyncPlan();
+  intake = new RevocationIntake();
   /** When the node's owner first wanted it to be a member, or null before that and after an order to leave. */
   wantedUs: number | null;
   /** True once the node has signed a card that says that it has left. */
@@ -107,6 +109,10 @@ export class Replica implements BoardContext {
     return this.machine.node.phase === READY && this.machine.pauses === 0;
   }
 
+  get isStored(): boolean {
+    return this.board.revision === this.storedRevision;
+  }
+
   get signer(): Signer {
     return signerOf(this.world, this.board.ids, this.machine.node.self);
   }
@@ -125,6 +131,7 @@ export class Replica implements BoardContext {
     this.board = new Board(node.pure, this).adopt(this.stored);
     this.storedRevision = this.board.revision;
     this.plan = new SyncPlan();
+    this.intake = new RevocationIntake();
     this.writer = new ReportWriter();
     this.applied = '';
     this.apply();
@@ -157,7 +164,7 @@ export class Replica implements BoardContext {
         certificate: certificateOf(node) === null ? null : supplied.certificate,
       });
     }
-    if (board.revision === this.storedRevision || activeFaults(machine, 'fullDisk').length > 0) return;
+    if (this.isStored || activeFaults(machine, 'fullDisk').length > 0) return;
     this.stored = board.contents;
     this.storedRevision = board.revision;
   }

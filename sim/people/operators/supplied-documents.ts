@@ -33,6 +33,7 @@ export function supplyDocuments(world: World, machine: Machine, registrar: Regis
     podHosts: null,
     gateways: null,
     formerBridges: null,
+    partnerStandings: null,
     partners: [...latest.keys()].flatMap(
       (name) => givenTo(machines.find(({ spec }) => spec.cluster === name)!).record ?? [],
     ),

@@ -2,7 +2,6 @@ import { join } from 'node:path';
 import { expect } from 'chai';
 import { sendRequest } from '../../../live/base/http-client.ts';
 import { openIdentity } from '../../../live/base/identity.ts';
-import { statusOf } from '../../../live/host/status.ts';
 import { PeerAgent } from '../../../live/net/peer-tls.ts';
 import { admit, cli, eventually, Hosts, must, peer, type Cluster, type Host } from '../hosts.ts';
 import { OWN_PROTOCOL_HEADER } from '../../../live/base/protocol.ts';
@@ -65,12 +64,6 @@ describe('a bridge that was removed by vote', function () {
       expect((await must('ledger', 'settle', ...byAnn)).output).to.match(pattern);
     });
 
-  const expectNote = (pattern: RegExp) =>
-    eventually('the note', async () => {
-      const note = (await statusOf(paris.folder)).notes.find(({ code }) => code === 'bridge-removed');
-      expect(note === undefined ? '' : `${note.message} ${note.remedy}`).to.match(pattern);
-    });
-
   it('is proposed for removal by `trust revoke` only if the cluster has a partner', async () => {
     expect(unpeeredRevocation)
       .to.contain('is revoked')
@@ -100,24 +93,20 @@ describe('a bridge that was removed by vote', function () {
     await remove(lyon);
     await eventually('the partner refuses it', async () => !(await isAccepted(lyon)));
     expect(await isAccepted(nice)).to.equal(true);
-    await expectNote(/still lists a removed bridge.*cluster sign --approve renewal$/);
     await must('cluster', 'sign', '--approve', 'renewal', ...byAnn);
-    await expectNote(/^$/);
   });
 
-  it('keeps its access if it was the last bridge, and the operators are told so until they admit another', async () => {
+  it('R5.2-7: loses access although it was the last bridge, and a new bridge restores the peering', async () => {
     const { output } = await must('propose', 'Gateway', '--remove-node', 'paris', '--yes', ...byAnn);
     expect(output).to.contain('removing france/paris leaves no gateway');
-    expect(await remove(nice)).to.contain('partners keep accepting');
-    await expectNote(/spain may still accept a removed bridge.*cluster peer france --end/);
+    expect(await remove(nice)).to.contain('cut off from its partners');
+    await eventually('the partner refuses it', async () => !(await isAccepted(nice)));
     await must('cluster', 'sign', '--approve', 'record', ...byAnn);
-    await expectNote(/spain may still accept a removed bridge/);
-    expect(await isAccepted(nice)).to.equal(true);
 
     lille = await hosts.init('lille', 'gateway,index,bridge');
     await admit(france, lille);
-    await eventually('the partner refuses it', async () => !(await isAccepted(nice)));
-    await expectNote(/^$/);
+    await eventually('the partner accepts the new bridge', () => isAccepted(lille));
+    expect(await isAccepted(nice)).to.equal(false);
   });
 
   it('makes `ledger settle` warn that the figures omit its records', async () => {

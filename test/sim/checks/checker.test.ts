@@ -132,6 +132,7 @@ const IDLE = [
   'audits-honoured',
   'boards-signed',
   'signatures-spread',
+  'removals-delivered',
   'lifelines-granted',
   'capacity-used',
   'shares-fair',

@@ -63,6 +63,7 @@ describe('the route policy of a node made by node init', function () {
       'POST /v1/cluster/apply',
       'POST /v1/cluster/admission',
       'POST /v1/cluster/report',
+      'POST /v1/cluster/revocations',
     ]);
     for (const rule of open.filter(({ checks }) => checks !== undefined))
       for (const caller of [{}, { tlsKey: ephemeralIdentity() }])
