@@ -23,6 +23,7 @@ import { outOfSyncAgents } from './unmet-agents.ts';
 import { unmetByBoards } from './unmet-boards.ts';
 import { RECOVERY_DEADLINE_US } from '../base/run-limits.ts';
 import { isLive, hasLeftCluster, mayLackLease } from '../invariants/fault-model/recovery.ts';
+import { termAt } from '../invariants/support/written-membership.ts';
 
 /** An unmet condition that must clear in time once the faults have ended. */
 export type Condition = Operation;
@@ -39,6 +40,23 @@ const SLACK_US = 10_000_000;
 /** Time for membership to converge. Pod and model repair can start only afterwards. */
 function convergenceUs({ syncUs }: Parameters): number {
   return syncUs + SLACK_US;
+}
+
+/**
+ * Applies a goal only among nodes whose logs name the same operators and threshold. Other nodes rightly reject each other's
+ * admissions, e.g. on the two sides of a fork. `decisions-made` demands that their logs converge.
+ */
+function underSameOperators(find: FindUnmet): FindUnmet {
+  return (world, machines) => {
+    if (world.scopes.length === 0) return find(world, machines);
+    const groups = new Map<string, Machine[]>();
+    for (const machine of machines) {
+      const { operators, threshold } = termAt(world, machine, world.stepper.clockOf(machine).wallUs);
+      const key = `${operators.toSorted().join()} ${threshold}`;
+      groups.set(key, [...(groups.get(key) ?? []), machine]);
+    }
+    return [...groups.values()].flatMap((group) => find(world, group));
+  };
 }
 
 /** What people have started and must see finish. All of it has one generous deadline. */
@@ -61,10 +79,16 @@ const STARTED_OPERATIONS: readonly FindUnmet[] = [
 /** The repairs that users do not see, so that the final audit could miss them. Each has the time that its mechanism needs. */
 const RECOVERY_GOALS: readonly RecoveryGoal[] = [
   { find: FIND_UNMET['nodes-ready'], withinUs: () => 2 * SLACK_US },
-  { find: FIND_UNMET['live-nodes-listed'], withinUs: convergenceUs },
+  { find: underSameOperators(FIND_UNMET['live-nodes-listed']), withinUs: convergenceUs },
   // Anti-entropy does not clear suspicions. A node that missed a refutation gets it only after warning the suspect.
-  { find: FIND_UNMET['membership-agrees'], withinUs: (of) => Math.max(convergenceUs(of), 4 * SLACK_US) },
-  { find: FIND_UNMET['directories-converge'], withinUs: (of) => convergenceUs(of) + 2 * of.exchangeUs },
+  {
+    find: underSameOperators(FIND_UNMET['membership-agrees']),
+    withinUs: (of) => Math.max(convergenceUs(of), 4 * SLACK_US),
+  },
+  {
+    find: underSameOperators(FIND_UNMET['directories-converge']),
+    withinUs: (of) => convergenceUs(of) + 2 * of.exchangeUs,
+  },
   { find: missingTestimony, withinUs: (of) => convergenceUs(of) + 2 * of.exchangeUs },
   { find: FIND_UNMET['sessions-up'], withinUs: (of) => of.sessionSilentUs + 3 * of.sessionUs + SLACK_US },
   { find: missingExports, withinUs: (of) => of.sessionSilentUs + 3 * of.sessionUs + 2 * SLACK_US },

@@ -26,8 +26,6 @@ import {
 } from '../invariants/support/stored-data.ts';
 import {
   mayBeExpired,
-  mayFillUp,
-  mayLackRoom,
   hostsOf,
   isTooLarge,
   scrubCycleUs,
@@ -88,7 +86,7 @@ export function pendingPolicies(world: World, machines: readonly Machine[]): str
     const knowing = there.filter((host) => !hasLostData(host));
     if (2 * knowing.length <= hosts.length && mayLackPolicies(world, hosts[0].cluster, there)) return [];
     const isPrimary = (host: Machine): boolean =>
-      mayHold(host, pod) && mayBePrimary(pod.policies.at(-1)!, host);
+      mayHold(host, pod) && mayBePrimary(world, pod.policies.at(-1)!, host);
     if (last?.act === 'write' && !hosts.some(isPrimary)) return [];
     if (last?.act === 'write' && mayMeetFullPrimary(world, hosts, there, pod)) return [];
     if (last?.act === 'write' && !mayBeSafe(world, hosts, there, pod)) return [];
@@ -135,7 +133,8 @@ function mayBeSafe(
   pod: OwnedPod,
 ): boolean {
   const policy = pod.policies[pod.policies.length - 1];
-  const lacksRoom = (host: Machine): boolean => mayLackRoom(world, host, pod);
+  const lacksRoom = (host: Machine): boolean =>
+    world.faultModel.space.lacks(host, pod, 'write') || isTooLarge(world, [host], pod);
   const isAwaited = (host: Machine): boolean =>
     isLive(host) && (!there.includes(host) || lacksRoom(host)) && allows(policy, host.spec.region);
   const able = there.filter(
@@ -146,19 +145,20 @@ function mayBeSafe(
   return able.length > 1 || !hosts.some(isAwaited);
 }
 
-/** Returns true if writes were rejected for lack of space, and a host that may be the primary is small or still faulty. */
+/** Returns true if writes were rejected for lack of space, and a host that may be the primary is full or still faulty. */
 function mayMeetFullPrimary(
   world: World,
   hosts: readonly Machine[],
   there: readonly Machine[],
-  { policies, requests }: OwnedPod,
+  pod: OwnedPod,
 ): boolean {
+  const { policies, requests } = pod;
   const mayBeFull = (host: Machine): boolean =>
-    mayFillUp(world, host) || (isLive(host) && !there.includes(host));
+    world.faultModel.space.lacks(host, pod, 'write') || (isLive(host) && !there.includes(host));
   return (
     requests.some(
       ({ act, toward, code }) => act === 'write' && toward === policies.length && code === OVERLOADED,
-    ) && hosts.some((host) => mayBePrimary(policies[policies.length - 1], host) && mayBeFull(host))
+    ) && hosts.some((host) => mayBePrimary(world, policies[policies.length - 1], host) && mayBeFull(host))
   );
 }
 

@@ -9,7 +9,7 @@ import {
   memoryFor,
 } from '../invariants/models/expected-versions.ts';
 import { hasRoomFor } from '../invariants/models/disk-space.ts';
-import { countCopies, lastSafeWrite } from '../invariants/pods/support/replica-counts.ts';
+import { countCopies, writesSinceSafe } from '../invariants/pods/support/replica-counts.ts';
 import type { Peer } from '../../core/kernel/peers.ts';
 import { ALIVE, SUSPECT } from '../../core/membership/member.ts';
 import type { Now } from '../../core/kernel/time.ts';
@@ -191,14 +191,14 @@ function unmetByDirectories(world: World, machines: readonly Machine[]): string[
   });
 }
 
-/** Checks that a pod's last durable write has three replicas on running hosts, or as many as are allowed (R6.1-6). */
+/** Checks that a pod's last safe write, or a later one, has three replicas on running hosts, or as many as are allowed (R6.1-6). */
 function unmetByPodHosts(world: World, machines: readonly Machine[]): string[] {
   const members = machines.filter((one) => isAvailableHost(world, one, machines));
   return flatMap(world.podOwners.pods, (pod) => {
-    const write = lastSafeWrite(pod);
-    if (write === null || pod.deletedUs < Infinity || mayBeExpired(world, pod)) return [];
+    const writes = writesSinceSafe(pod);
+    if (writes.length === 0 || pod.deletedUs < Infinity || mayBeExpired(world, pod)) return [];
     if (mayLackPolicies(world, world.podOwners.clusterOf(pod.owner), members)) return [];
-    const copies = countCopies(world, members, pod, write);
+    const copies = countCopies(world, members, pod, writes);
     // With no intact replica left, repair is impossible. `writes-survive` checks whether the loss was acceptable.
     const key = `pod/${pod.id}`;
     if (world.machines.every(({ disk }) => !disk.records.has(key) || disk.isRotten(key))) return [];

@@ -34,7 +34,8 @@ import { sampleHealth } from './settled.ts';
 import { exceedsValidatorLimit } from './validators.ts';
 import { lastImpedimentUs } from './impediments.ts';
 import { arePodsRepaired, arePoliciesRepaired, lacksKeeper } from './repairs.ts';
-import { wasMajorityReset } from './orders.ts';
+import { HostSpace } from './host-space.ts';
+import { ResetHistory } from './resets.ts';
 
 /** A limit that the run has exceeded. */
 export interface Excess {
@@ -65,10 +66,13 @@ interface Group extends Keepers {
   lostUs: number;
   /** The pods that a single unrepaired loss can destroy. It exceeds the limit if the disks show that one has no other keeper. */
   exposed: readonly LoneReplicas[];
+  /** Null if a reset of the majority does not affect this kind of data. */
+  readonly resets: ResetHistory | null;
 }
 
 export class FaultModel {
   readonly excesses: Excess[] = [];
+  readonly space: HostSpace;
   private readonly world: World;
   private groups: readonly Group[] | null = null;
   /** When each pod host was last leaving or demoted. It has handed over its replicas, even if it returns. */
@@ -77,6 +81,7 @@ export class FaultModel {
 
   constructor(world: World) {
     this.world = world;
+    this.space = new HostSpace(world);
   }
 
   /** Returns true if the run has exceeded one of the limits since the promise was made. */
@@ -113,7 +118,10 @@ export class FaultModel {
     const { world } = this;
     sampleHealth(world);
     sampleAttestations(world);
-    if (world.scenario.pods !== undefined) this.sampleHandovers();
+    if (world.scenario.pods !== undefined) {
+      this.sampleHandovers();
+      this.space.sample();
+    }
     this.judge();
     for (const group of this.groups ?? []) {
       if (isRepairBlocked(world, group)) group.blockedUs = world.nowUs;
@@ -147,6 +155,9 @@ export class FaultModel {
       }
       this.record(group.kind, group.owner, findLostLoneReplica(world, group), group.lostUs);
       this.record(group.kind, group.owner, findLostTrust(world, group), Infinity);
+      const undoneUs = group.resets?.findUndoneUntil(world) ?? null;
+      if (undoneUs !== null)
+        this.record(group.kind, group.owner, `an operator reset the majority of ${group.owner}`, undoneUs);
     }
     if (areClocksApart(world)) this.record('clocks', null, 'clocks differ by more than 30 seconds', Infinity);
   }
@@ -234,16 +245,20 @@ function mayExceedLimits({ machines, adversaries, orders }: World): boolean {
 
 function createGroups({ scenario, machines, nowUs }: World): Group[] {
   const byName = new Map(machines.map((one) => [one.spec.name, one]));
-  return keepersOf(scenario).map(({ kind, owner, nodes }) => ({
-    kind,
-    owner,
-    nodes,
-    machines: nodes.flatMap((name) => byName.get(name) ?? []),
-    blockedUs: nowUs,
-    repairedUs: 0,
-    lostUs: -1,
-    exposed: [],
-  }));
+  return keepersOf(scenario).map(({ kind, owner, nodes }) => {
+    const keepers = nodes.flatMap((name) => byName.get(name) ?? []);
+    return {
+      kind,
+      owner,
+      nodes,
+      machines: keepers,
+      blockedUs: nowUs,
+      repairedUs: 0,
+      lostUs: -1,
+      exposed: [],
+      resets: DATA_LIMITS[kind].endsAtReset ? new ResetHistory(kind, keepers) : null,
+    };
+  });
 }
 
 /** Returns −1 if the node has lost nothing. Corrupt records keep causing losses, because they show only when read. */
@@ -258,11 +273,9 @@ function findLostTrust(world: World, { kind, owner, machines, repairedUs }: Grou
     return exceedsValidatorLimit(world, owner, repairedUs)
       ? `too many validators of ${owner} lost data or were Byzantine`
       : null;
-  const { noun, attacks = [], endsAtReset, survivesLostWrites } = DATA_LIMITS[kind];
+  const { noun, attacks = [], survivesLostWrites } = DATA_LIMITS[kind];
   const forgetful = survivesLostWrites ? undefined : machines.find(hasLostSyncedWrites);
   if (forgetful !== undefined) return `the disk of ${forgetful.spec.name} lost writes that it had synced`;
-  if (endsAtReset && machines.some(({ cluster }) => wasMajorityReset(world, cluster)))
-    return `an operator reset the majority of ${owner}`;
   const isAttacked = hadAdversary(world, (one) => machines.includes(one), attacks);
   return isAttacked ? `one ${noun} of ${owner} was Byzantine` : null;
 }

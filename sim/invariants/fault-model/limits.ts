@@ -41,7 +41,7 @@ export interface DataLimit {
   readonly repairUs?: number;
   /** The Byzantine roles that none of the nodes may have. */
   readonly attacks?: readonly MaliciousRole[];
-  /** Set if an operator who resets the majority gives up what it has confirmed (R6.1-11). */
+  /** Set if an operator who resets the majority gives up what it had confirmed until then (R6.1-11). */
   readonly endsAtReset?: true;
   /** Set if the data survives a disk that silently loses synced writes. */
   readonly survivesLostWrites?: true;

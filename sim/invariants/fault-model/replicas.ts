@@ -18,11 +18,6 @@ import { isAvailableHost } from './recovery.ts';
 import { mayStore } from './pod-hosts.ts';
 import { hadWrongClock } from './clock-jumps.ts';
 
-const FEW_VERSIONS = 4;
-
-/** The largest share of a host's space that one owner can use. */
-export const OWNER_SHARE = 0.8;
-
 /** Maximum difference between wall clocks before any clock fault. */
 const SLACK_US = 1_000_000;
 
@@ -30,19 +25,6 @@ const SLACK_US = 1_000_000;
 export function mayBeExpired(world: World, { policies }: Pick<OwnedPod, 'policies'>): boolean {
   const apartUs = hadWrongClock(world, undefined, world.nowUs) ? CLOCKS_APART_US : SLACK_US;
   return policies.some(({ document }) => WALL_EPOCH_US + world.nowUs + apartUs >= endOf(document));
-}
-
-/** Returns true if the host may fill up at any time, because it offers less space than a few versions of every pod. */
-export function mayFillUp({ scenario }: World, { spec }: Machine): boolean {
-  let bytes = 0;
-  for (const { cluster, people, each, sizeBytes } of scenario.pods ?? [])
-    if (cluster === spec.cluster) bytes += people * each * sizeBytes;
-  // Where there is a tariff, owners without an account can use only a share of the space.
-  const isBilled = scenario.clusters.some(
-    ({ name, economy }) => name === spec.cluster && economy !== undefined,
-  );
-  const share = isBilled ? scenario.parameters.strangerStoragePpm / 1_000_000 : 1;
-  return Math.min(share, OWNER_SHARE) * spec.podStorage!.availableBytes < FEW_VERSIONS * bytes;
 }
 
 export function hostsOf({ machines, podOwners }: World, { owner }: OwnedPod): Machine[] {
@@ -69,9 +51,9 @@ export function isTooLarge(world: World, holders: readonly Machine[], pod: Owned
   return holders.some(({ spec }) => spec.podStorage!.maxPodBytes < bytes);
 }
 
-/** Returns true if the host may refuse the pod's versions, because it may be full or the pod is too large for it. */
+/** Returns true if the host may refuse the pod's versions, because it lacks the space or the pod is too large for it. */
 export function mayLackRoom(world: World, host: Machine, pod: OwnedPod): boolean {
-  return mayFillUp(world, host) || isTooLarge(world, [host], pod);
+  return world.faultModel.space.lacks(host, pod, 'replica') || isTooLarge(world, [host], pod);
 }
 
 /** Returns the longest time between two scrubs of a chunk. A host reads at most 50 chunks a second, and rests 20 times as long. */
@@ -88,15 +70,17 @@ export function needsNoRepair(world: World, pod: OwnedPod): boolean {
   return pod.deletedUs < Infinity || hasMixedEncryption(pod) || mayBeExpired(world, pod);
 }
 
-/** Returns true if every host is available and has room, and these holders have all that they must hand over. */
+/** Returns true if every host is available, those that the policy allows have the space, and these holders have all that they must hand over. */
 export function canMoveReplicas(
   world: World,
   pod: OwnedPod,
   holders: readonly Machine[],
   core: readonly Machine[],
 ): boolean {
+  const isFull = (host: Machine): boolean =>
+    mayStore(host, pod.policies.at(-1)!) && world.faultModel.space.lacks(host, pod, 'replica');
   return (
-    hostsOf(world, pod).every((host) => isAvailableHost(world, host, core) && !mayFillUp(world, host)) &&
+    hostsOf(world, pod).every((host) => isAvailableHost(world, host, core) && !isFull(host)) &&
     !isLost(world, holders, pod) &&
     !isTooLarge(world, holders, pod) &&
     !holders.some((host) => hasRefusedPlaintext(host, pod))

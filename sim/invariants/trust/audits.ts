@@ -1,5 +1,6 @@
+import type { Envelope } from '../../../core/kernel/envelope.ts';
 import type { Ruling } from '../../../core/rulings/ruling.ts';
-import { FOUND, kindOf } from '../../../core/schema/kinds.ts';
+import { FOUND, kindOf, STORE } from '../../../core/schema/kinds.ts';
 import type { Parameters } from '../../../core/schema/parameters.ts';
 import type { Machine } from '../../world/machine.ts';
 import type { World } from '../../world/world.ts';
@@ -14,6 +15,7 @@ import { wasVerified } from './attested-trust.ts';
 import { ceilingKnownTo, presentTimes, writtenRulings } from '../fault-model/written-rulings.ts';
 
 const RULE = kindOf('REQUEST', 29);
+const AUDIT_KEY = 'rulings/audit/';
 
 /** Checks the levels that index nodes report against the audits, rulings and decisions that they have written (R8.1-4). */
 export class AuditCheck extends Guarantee {
@@ -21,7 +23,7 @@ export class AuditCheck extends Guarantee {
   readonly holds = ALWAYS;
   readonly promise =
     'nodes store audits only from accredited auditors; a community node is offered as verified exactly while a valid audit is in force, or an attestation that predates its cluster’s audit requirement';
-  readonly watches = { handled: [RULE], sent: [FOUND], ticks: true } as const;
+  readonly watches = { handled: [RULE], sent: [FOUND, STORE] } as const;
   /** The signatures of the audits that have been checked. */
   private readonly judged = new Set<string>();
 
@@ -30,23 +32,26 @@ export class AuditCheck extends Guarantee {
     if (body.ruling.audit) this.checked++;
   }
 
-  override onTick(world: World): void {
-    if (world.scenario.orders?.some(({ kind }) => kind === 'verify') !== true) return;
-    for (const machine of world.own.filter(isHonest))
-      for (const { audit, issuer, subject, signature } of writtenRulings(machine)) {
-        if (!audit || this.judged.has(signature)) continue;
-        this.judged.add(signature);
-        const id = machine.node.pure.idOf(issuer);
-        const { own } = world.writtenDecisions.heardBy(machine, 0);
-        if (issuer === subject || !own.some(({ what, whom }) => what === NAMED_AUDITOR && whom === id))
-          this.violate(
-            world,
-            `${machine.spec.name} stores an audit that no accredited third party has signed`,
-          );
-      }
+  override onSent(world: World, envelope: Sent<AuditCheck>): void {
+    if (envelope.kind === FOUND) this.checkOffers(world, envelope);
+    else if (envelope.body.writes.some(({ key }) => key.startsWith(AUDIT_KEY)))
+      this.checkAudits(world, world.machines[envelope.from]);
   }
 
-  override onSent(world: World, { from, body }: Sent<AuditCheck>): void {
+  /** Judges an audit when it is first written, because a fork may later roll back its auditor's accreditation. */
+  private checkAudits(world: World, machine: Machine): void {
+    if (!isHonest(machine)) return;
+    for (const { audit, issuer, subject, signature } of writtenRulings(machine)) {
+      if (!audit || this.judged.has(signature)) continue;
+      this.judged.add(signature);
+      const id = machine.node.pure.idOf(issuer);
+      const { own } = world.writtenDecisions.heardBy(machine, 0);
+      if (issuer === subject || !own.some(({ what, whom }) => what === NAMED_AUDITOR && whom === id))
+        this.violate(world, `${machine.spec.name} stores an audit that no accredited third party has signed`);
+    }
+  }
+
+  private checkOffers(world: World, { from, body }: Envelope<typeof FOUND>): void {
     const index = world.machines[from];
     if (index.adversary !== null || !writtenBy(index)?.rulings.size) return;
     for (const { peer, trust } of body.candidates) {
@@ -79,16 +84,38 @@ function hasOnlyRulings({ scenario }: World, { spec, adversary }: Machine): bool
   return adversary === null && spec.claimedTrust === VERIFIED && !isSpokenFor;
 }
 
+/** Returns true if `reader` has written an audit of the subject that is in force, by an auditor that is still accredited. */
+function hasAudit(world: World, reader: Machine, subject: Machine, wallUs: number): boolean {
+  const { own } = world.writtenDecisions.heardBy(reader, wallUs);
+  const peer = ownPeerOf(world, reader, subject.peer);
+  return writtenRulings(reader).some(
+    (one) =>
+      one.subject === peer &&
+      isAudit(one, world.scenario.parameters, wallUs) &&
+      findInForce(own, NAMED_AUDITOR, reader.node.pure.idOf(one.issuer), wallUs)?.value === 1,
+  );
+}
+
+/** Returns true if a node's cluster requires audits, and the node has neither one nor an attestation from before that. */
+export function lacksRequiredAudit(world: World, machine: Machine): boolean {
+  // Without boards, attestations are never renewed.
+  if (world.boards === null) return false;
+  const { wallUs } = world.stepper.clockOf(machine);
+  const { own } = world.writtenDecisions.heardBy(machine, wallUs);
+  const required = findInForce(own, REQUIRED_AUDITS, '', wallUs);
+  if (required?.value !== 1) return false;
+  const isExempt = world.boards.replicas[machine.index].attestations.some(
+    ({ fromWallUs, untilWallUs }) => fromWallUs < required.fromWallUs && wallUs < untilWallUs,
+  );
+  return !isExempt && !hasAudit(world, machine, machine, wallUs);
+}
+
 function hasEarned(world: World, index: Machine, subject: Machine, wallUs: number): boolean {
   const { pure } = index.node;
   const { own } = world.writtenDecisions.heardBy(index, wallUs);
   const peer = ownPeerOf(world, index, subject.peer);
   const rulings = writtenRulings(index).filter((one) => one.subject === peer);
-  const isAudited = rulings.some(
-    (one) =>
-      isAudit(one, world.scenario.parameters, wallUs) &&
-      findInForce(own, NAMED_AUDITOR, pure.idOf(one.issuer), wallUs)?.value === 1,
-  );
+  const isAudited = hasAudit(world, index, subject, wallUs);
   const { operators } = termAt(world, index, wallUs);
   const [latest] = rulings
     .filter(({ audit, issuer }) => !audit && operators.includes(pure.idOf(issuer)))

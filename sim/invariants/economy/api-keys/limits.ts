@@ -69,7 +69,8 @@ export class KeyLimitsCheck extends InternalCheck {
     );
     const lacking = counted.filter((one) => !holders.includes(one));
     if (holders.length < Math.max(1, stored) || (lacking.length > 0 && 2 * lacking.length >= counted.length))
-      this.violate(
+      this.violateFor(
+        { by: gateway.spec.cluster, atUs: world.nowUs },
         world,
         `${gateway.spec.name} confirms a revocation that is on only ${holders.length} disks`,
       );

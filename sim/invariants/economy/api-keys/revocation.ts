@@ -29,7 +29,7 @@ export class KeyRevocationCheck extends Guarantee {
       this.checked += triedAt.length;
       for (const { spec } of acceptedAt)
         this.violateFor(
-          { by: spec.cluster },
+          { by: spec.cluster, atUs: revokedUs },
           world,
           `${spec.name} still accepts the revoked API key "${grant.label}"`,
         );

@@ -69,7 +69,8 @@ export class RevocationDelayCheck extends InternalCheck {
       if (untilUs === undefined) continue;
       this.checked++;
       if (world.nowUs > untilUs + DRIFT_US)
-        this.violate(
+        this.violateFor(
+          { by: spec.cluster, atUs: world.nowUs },
           world,
           `${spec.name} starts a model on pod ${i + 1} of ${job.fetches.length} after it should have fetched the pod again`,
         );

@@ -74,8 +74,8 @@ export class PolicyLeaseCheck extends InternalCheck {
   private readonly grants = new Map<number, Grant>();
   /** Lease requests, keyed by granter, requester, boot and number. Each says which policies the requester already has. */
   private readonly questions = new Map<string, Lease>();
-  /** The highest policy version confirmed to each pod's owner. */
-  private readonly inForce = new Map<string, number>();
+  /** The highest policy version confirmed to each pod's owner, and when it was last confirmed. */
+  private readonly inForce = new Map<string, { readonly version: number; readonly atUs: number }>();
   /** Each host's disk loss count when it last received another host's policies. */
   private readonly taughtAfter = new Map<number, number>();
 
@@ -117,7 +117,8 @@ export class PolicyLeaseCheck extends InternalCheck {
         const { pod, version } = body;
         if (earlyConfirmationUs(world, machine.cluster) > 0) return;
         this.checkInForce(world, machine, body);
-        this.inForce.set(pod, Math.max(version, this.inForce.get(pod) ?? 0));
+        if (version >= (this.inForce.get(pod)?.version ?? 0))
+          this.inForce.set(pod, { version, atUs: world.nowUs });
         return;
       }
       case POD_CHECKED:
@@ -180,13 +181,18 @@ export class PolicyLeaseCheck extends InternalCheck {
     this.violateAlways(world, `${spec.name} ${what} after a disk loss, before it has relearned the policies`);
   }
 
+  /** Reports a broken rule about the present, which an earlier loss or reset does not excuse. */
+  private violateNow(world: World, what: string): void {
+    this.violateFor({ atUs: world.nowUs }, world, what);
+  }
+
   private noteQuestion(world: World, machine: Machine, { to, n }: Envelope): void {
     const key = to * world.machines.length + machine.index;
     const { monoUs: askedUs } = world.stepper.clockOf(machine);
     const known = this.grants.get(key);
     const heldUs = machine.node.pods?.peerHosts.get(ownPeerOf(world, machine, to))?.grantedUs ?? -1;
     if (known?.startCount === machine.startCount && heldUs > known.grantedUs)
-      this.violate(world, `${machine.spec.name} times a lease from later than its request`);
+      this.violateNow(world, `${machine.spec.name} times a lease from later than its request`);
     if (known?.startCount === machine.startCount) Object.assign(known, { askedN: n, askedUs });
     else this.grants.set(key, { startCount: machine.startCount, askedN: n, askedUs, grantedUs: -1 });
   }
@@ -208,9 +214,9 @@ export class PolicyLeaseCheck extends InternalCheck {
         (metadata.policy !== null || metadata.deletion !== null) &&
         !metadataList.some((sent) => sent.pod === pod),
     );
-    if (unsent) this.violate(world, `${spec.name} claims to have sent policies that it omitted`);
+    if (unsent) this.violateNow(world, `${spec.name} claims to have sent policies that it omitted`);
     if (isComplete && seen < (node.pods?.metadataSeq ?? 0))
-      this.violate(world, `${spec.name} grants a lease without sending all its policies`);
+      this.violateNow(world, `${spec.name} grants a lease without sending all its policies`);
   }
 
   /** Checks that a host has a lease when it exports data, unless an owner is waiting (until `byWallUs`; 0 if not). */
@@ -221,7 +227,7 @@ export class PolicyLeaseCheck extends InternalCheck {
     const granters = this.grantersOf(world, machine, monoUs);
     const known = machine.node.pods?.knownHosts.length ?? 1;
     if (!isMajority(world, machine, granters))
-      this.violate(
+      this.violateNow(
         world,
         `${machine.spec.name} ${what} with a lease from only ${granters.length} of ${known - 1} other hosts`,
       );
@@ -230,12 +236,13 @@ export class PolicyLeaseCheck extends InternalCheck {
 
   /** A host that uses its lease must know every confirmed policy, also those of other pods (R6.1-11). */
   private checkInformed(world: World, { node, spec, cluster }: Machine, what: string): void {
-    for (const [id, version] of this.inForce) {
+    for (const [id, { version, atUs }] of this.inForce) {
       const { policy = null, deletion = null } = node.pods!.entries.get(id)?.metadata ?? {};
       if (deletion !== null || (policy?.terms.version ?? 0) >= version) continue;
       const pod = world.podOwners.podOf(id);
       if (pod !== undefined && world.podOwners.clusterOf(pod.owner) === cluster)
-        this.violate(
+        this.violateFor(
+          { by: spec.cluster, atUs },
           world,
           `${spec.name} ${what} under a lease, but lacks the confirmed policy ${version} of ${nameOf(pod)}`,
         );
@@ -251,7 +258,7 @@ export class PolicyLeaseCheck extends InternalCheck {
     )
       return;
     const { name } = machine.spec;
-    this.violate(world, `${name} serves a pod as valid for ${leftUs} µs, beyond the end of its lease`);
+    this.violateNow(world, `${name} serves a pod as valid for ${leftUs} µs, beyond the end of its lease`);
   }
 
   /** Returns the hosts whose lease grants to this host are still valid. */
@@ -279,7 +286,7 @@ export class PolicyLeaseCheck extends InternalCheck {
       return granters.length > 0 && isSurelyMajority(world, host, granters);
     });
     if (unaware !== undefined)
-      this.violate(
+      this.violateNow(
         world,
         `${machine.spec.name} confirms a policy while ${unaware.spec.name} has a lease without it`,
       );
@@ -294,12 +301,13 @@ export class PolicyLeaseCheck extends InternalCheck {
     what: string,
   ): void {
     const pod = world.podOwners.findPod(terms);
-    const inForce = pod === undefined ? 0 : (this.inForce.get(pod.id) ?? 0);
-    if (pod === undefined || inForce <= terms.version) return;
+    const inForce = pod && this.inForce.get(pod.id);
+    if (pod === undefined || inForce === undefined || inForce.version <= terms.version) return;
 
-    this.violate(
+    this.violateFor(
+      { by: machine.spec.cluster, atUs: inForce.atUs },
       world,
-      `${nameOf(pod)}: ${machine.spec.name} ${what} under policy version ${terms.version}, but ${inForce} is in force`,
+      `${nameOf(pod)}: ${machine.spec.name} ${what} under policy version ${terms.version}, but ${inForce.version} is in force`,
     );
   }
 }

@@ -25,7 +25,7 @@ import {
   bytesOf,
   isSameDot,
 } from '../../support/stored-data.ts';
-import { mayBeExpired, mayFillUp } from '../../fault-model/replicas.ts';
+import { mayBeExpired } from '../../fault-model/replicas.ts';
 import { hadPodImpediment } from '../../fault-model/impediments.ts';
 import { hadOrder } from '../../fault-model/orders.ts';
 
@@ -70,7 +70,7 @@ export function isDue(world: World, operation: PodOperation, stable: Omit<Stable
   if (kind === POD_RULE) return able.length > 0;
   if (policy.inForceUs > atUs || applicablePolicies(world, pod).length > 1) return false;
   if (kind === POD_WRITE)
-    return hasRoom(world, pod, stable.up) && isWriteDue(operation, policy, stable.up, able);
+    return hasRoom(world, operation, stable.up) && isWriteDue(world, operation, policy, stable.up, able);
   const isWritten = pod.requests.some(
     ({ act, code, endedUs }) => act === 'write' && code === OK && endedUs < atUs,
   );
@@ -115,7 +115,7 @@ function canGive(host: Machine, operation: PodOperation): boolean {
 }
 
 /** Returns true if every host has room for the whole pod plus one more write or receipt. */
-function hasRoom(world: World, pod: OwnedPod, hosts: readonly Machine[]): boolean {
+function hasRoom(world: World, { pod, kind, atUs }: PodOperation, hosts: readonly Machine[]): boolean {
   const bytes = bytesOf(world, pod) + 2 * world.scenario.pods![pod.group].sizeBytes;
   const isHeld = pod.policies.some(isHold);
   return hosts.every((host) => {
@@ -125,11 +125,13 @@ function hasRoom(world: World, pod: OwnedPod, hosts: readonly Machine[]): boolea
       : versions;
     const isFew =
       last.length < MOST_SIBLINGS && versions.length < MOST_VERSIONS && receipts.length < MOST_RECEIPTS;
-    return isFew && !mayFillUp(world, host) && bytes <= host.spec.podStorage!.maxPodBytes;
+    const isFull = world.faultModel.space.lacks(host, pod, kind === POD_WRITE ? 'write' : 'replica', atUs);
+    return isFew && !isFull && bytes <= host.spec.podStorage!.maxPodBytes;
   });
 }
 
 function isWriteDue(
+  world: World,
   { gateway }: PodOperation,
   policy: OwnedPolicy,
   up: readonly Machine[],
@@ -138,7 +140,7 @@ function isWriteDue(
   const { crossBorderAllowed, requiredRegion } = policy.document.terms.policy;
   if (isSealed(policy) && !allows(policy, gateway.spec.region)) return false;
   const least = crossBorderAllowed && requiredRegion !== null ? 2 : 1;
-  return able.length >= least && up.some((host) => mayBePrimary(policy, host));
+  return able.length >= least && up.some((host) => mayBePrimary(world, policy, host));
 }
 
 function isReadDue(
@@ -154,7 +156,7 @@ function isReadDue(
   if (origin === pod.owner) return true;
   // Models read only versions of one chunk.
   if (!options && pod.requests.some(({ chunks }) => chunks.length > 0)) return false;
-  if (permission === null || (isExposed && isSealed(policy)) || !hasRoom(world, pod, up)) return false;
+  if (permission === null || (isExposed && isSealed(policy)) || !hasRoom(world, operation, up)) return false;
   // The version named in a receipt may be overwritten before the receipt is durable.
   if (isWrittenSince(pod, atUs)) return false;
   const { proposal, pattern, decided } = permission;

@@ -9,7 +9,7 @@ import { isHonest, parameterRangesOf } from '../../support/node-conditions.ts';
 import { nameOf } from '../../support/pod-policies.ts';
 import { isWithinNode } from '../support/envelopes.ts';
 import { policiesOn } from '../../support/stored-data.ts';
-import { OWNER_SHARE } from '../../fault-model/replicas.ts';
+import { OWNER_SHARE } from '../../fault-model/host-space.ts';
 
 /**
  * Checks the limits on the number of pods from both sides. A host's memory may be ahead of its disk, so an acceptance is

@@ -4,7 +4,7 @@ import { Guarantee } from '../../support/invariant.ts';
 import { latestOf } from '../support/record-order.ts';
 import { nameOf } from '../../support/pod-policies.ts';
 import { copyOn, sizeOf } from '../../support/stored-data.ts';
-import { OWNER_SHARE } from '../../fault-model/replicas.ts';
+import { OWNER_SHARE } from '../../fault-model/host-space.ts';
 
 /** Checks storage limits. Other hosts would reject an oversized pod, which would leave it on one disk (R6.1-6). */
 export class StorageQuotaCheck extends Guarantee {

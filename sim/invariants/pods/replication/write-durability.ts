@@ -7,7 +7,7 @@ import { withinModel, REPAIR_US } from '../../fault-model/limits.ts';
 import { isHandingOver } from '../../fault-model/pod-hosts.ts';
 import { parameterRangesOf } from '../../support/node-conditions.ts';
 import { Guarantee, OK, type Handled, type Sent } from '../../support/invariant.ts';
-import { countCopies, isRefused, lastSafeWrite } from '../support/replica-counts.ts';
+import { countCopies, isRefused, writesSinceSafe } from '../support/replica-counts.ts';
 import { isErasedByOrder } from '../support/record-order.ts';
 import { isHold, nameOf, homeOf, endOf } from '../../support/pod-policies.ts';
 import { isErasedEarly } from '../support/retention-period.ts';
@@ -27,7 +27,7 @@ export class WriteDurabilityCheck extends Guarantee {
   readonly promise =
     'a write acknowledged as safe stays on a disk, with its key, until the owner overwrites or deletes it, and replicas on a lost disk are soon replaced';
   readonly watches = { handled: [POD_DELETE], sent: [STORE], ticks: true } as const;
-  /** The hosts on which each write was last seen replicated, and when. */
+  /** The hosts on which each safe write, or one that may replace it, was last seen replicated, and when. */
   private readonly replicas = new Map<PodRequest, { readonly hosts: readonly Machine[]; atUs: number }>();
   /** The pod hosts that are cluster members, and have not been demoted below the level that a replica needs. */
   private hosts: readonly Machine[] = [];
@@ -67,7 +67,9 @@ export class WriteDurabilityCheck extends Guarantee {
   private forgetSurplus(world: World, dropping: Machine, id: string): void {
     for (const write of world.podOwners.podOf(id)?.requests ?? []) {
       if (!this.replicas.has(write)) continue;
-      const hosts = world.machines.filter((host) => host !== dropping && hasReplica(world, host, write));
+      const recent = writesSinceSafe(write.pod);
+      const writes = recent[0] === write ? recent : [write];
+      const hosts = world.machines.filter((host) => host !== dropping && hasReplica(world, host, writes));
       if (hosts.length > 1) this.replicas.set(write, { hosts, atUs: world.nowUs });
     }
   }
@@ -102,11 +104,12 @@ export class WriteDurabilityCheck extends Guarantee {
           const metadata = policiesOn(host, pod.id);
           return metadata?.deletion && (this.unguarded.has(pod) || isErasedByOrder(metadata));
         });
-      for (const write of isDeleted ? [] : heldWrites(pod))
-        this.checkStored(world, write, 'is under legal hold');
-      const last = lastSafeWrite(pod);
-      if (last === null || pod.deletedUs < Infinity) continue;
-      if (this.checkStored(world, last, 'was acknowledged')) this.checkCopies(world, pod, last);
+      const held = isDeleted ? [] : heldWrites(pod);
+      for (const write of held) this.checkStored(world, [write], 'is under legal hold');
+      const writes = writesSinceSafe(pod);
+      if (writes.length === 0 || pod.deletedUs < Infinity) continue;
+      if (held.includes(writes[0]) || this.checkStored(world, writes, 'was acknowledged'))
+        this.checkCopies(world, pod, writes);
     }
   }
 
@@ -122,18 +125,19 @@ export class WriteDurabilityCheck extends Guarantee {
     this.hosts = hosts;
   }
 
-  /** Returns true if a disk has the write, and otherwise reports it. */
-  private checkStored(world: World, write: PodRequest, promise: string): boolean {
+  /** Returns true if a disk has one of the writes, and otherwise reports the loss of the first. */
+  private checkStored(world: World, writes: readonly PodRequest[], promise: string): boolean {
     this.checked++;
+    const [write] = writes;
     const { pod, askedUs, content } = write;
     const seen = this.replicas.get(write);
-    const hasIt = (host: Machine): boolean => hasReplica(world, host, write);
+    const hasIt = (host: Machine): boolean => hasReplica(world, host, writes);
     if (seen?.hosts.every(hasIt)) seen.atUs = world.nowUs;
     else {
       const hosts = world.machines.filter(hasIt);
       if (hosts.length > 1) this.replicas.set(write, { hosts, atUs: world.nowUs });
     }
-    if (canRead(world, world.machines, write)) return true;
+    if (writes.some((one) => canRead(world, world.machines, one))) return true;
     this.replicas.delete(write);
     const what = `${nameOf(pod)}: ${content!.hash} ${promise}, but no disk has it any more`;
     if (seen?.hosts.some((host) => world.faultModel.hasSpared(host, pod, seen.atUs)))
@@ -143,15 +147,15 @@ export class WriteDurabilityCheck extends Guarantee {
   }
 
   /** Checks the replica count once there has been time for repair. */
-  private checkCopies(world: World, pod: OwnedPod, last: PodRequest): void {
+  private checkCopies(world: World, pod: OwnedPod, writes: readonly PodRequest[]): void {
     const changedUs = Math.max(
-      last.endedUs,
+      ...writes.map(({ code, endedUs }) => (code < 0 ? world.nowUs : endedUs)),
       this.hostsSinceUs,
       ...pod.policies.map(({ askedUs }) => askedUs),
     );
     if (!world.faultModel.isRepairDue('pods', homeOf(world, pod)) || world.nowUs - changedUs < REPAIR_US)
       return;
-    const copies = countCopies(world, this.hosts, pod, last);
+    const copies = countCopies(world, this.hosts, pod, writes);
     if (copies === null) return;
     const { holders, least, unfit } = copies;
     // Each host that accepts nothing costs one timeout before the next is tried.
@@ -160,13 +164,13 @@ export class WriteDurabilityCheck extends Guarantee {
     else if (!this.short.has(pod)) {
       this.short.add(pod);
       const what = `is on ${holders} disks instead of ${least}, long after a disk was lost`;
-      this.violateAlways(world, `${nameOf(pod)}: ${last.content!.hash} ${what}`);
+      this.violateAlways(world, `${nameOf(pod)}: ${writes[0].content!.hash} ${what}`);
     }
   }
 }
 
-function hasReplica(world: World, host: Machine, write: PodRequest): boolean {
-  return canRead(world, [host], write) && !host.disk.isRotten(COPY + write.pod.id);
+function hasReplica(world: World, host: Machine, writes: readonly PodRequest[]): boolean {
+  return writes.some((write) => canRead(world, [host], write) && !host.disk.isRotten(COPY + write.pod.id));
 }
 
 /** Returns the safe writes that were overwritten under a legal hold that is still in force (R6.1-5). */

@@ -13,15 +13,20 @@ import { allows, applicablePolicies } from '../../support/pod-policies.ts';
 import { COMMUNITY, PEER, VERIFIED } from '../../support/constants.ts';
 import { knowsAlive, viewOf } from '../../support/host-views.ts';
 import { copyOn, canRead, isBeyondRepair, stores, neededLimitOf } from '../../support/stored-data.ts';
-import { mayFillUp } from '../../fault-model/replicas.ts';
+import { REPAIR_US } from '../../fault-model/limits.ts';
+import { lacksRequiredAudit } from '../../trust/audits.ts';
 
-/** Returns the last write if it was acknowledged as safe. Definitely rejected writes are ignored. */
-export function lastSafeWrite({ requests }: OwnedPod): PodRequest | null {
-  for (let i = requests.length - 1; i >= 0; i--) {
-    if (requests[i].act !== 'write' || isRefused(requests[i])) continue;
-    return requests[i].code === OK && !requests[i].isFragile ? requests[i] : null;
-  }
-  return null;
+/**
+ * Returns the last write that was acknowledged as safe, followed by the later ones that may have replaced it: fragile,
+ * unconfirmed or still open. The pod must keep one of them. Without a safe write, the list is empty.
+ */
+export function writesSinceSafe({ requests }: OwnedPod): PodRequest[] {
+  const at = requests.findLastIndex(
+    ({ act, code, isFragile }) => act === 'write' && code === OK && !isFragile,
+  );
+  return at < 0
+    ? []
+    : requests.slice(at).filter((one) => one.act === 'write' && one.content !== null && !isRefused(one));
 }
 
 /** Returns true for a definite error, i.e. any error except UNKNOWN_OUTCOME (11) and INTERNAL (12). */
@@ -36,14 +41,13 @@ interface Copies {
   readonly unfit: number;
 }
 
-/** Returns a write's actual and required replica counts. Null during a policy change, or if no host in `asked` has the write. */
+/** Counts the hosts that have one of `writes`, and those that must. Null during a policy change, or if only hosts outside `asked` have one. */
 export function countCopies(
   world: World,
   asked: readonly Machine[],
   pod: OwnedPod,
-  write: PodRequest,
+  writes: readonly PodRequest[],
 ): Copies | null {
-  const { person, n } = write;
   const cluster = world.podOwners.clusterOf(pod.owner);
   const [policy, ...others] = applicablePolicies(world, pod);
   if (others.length > 0) return null;
@@ -61,7 +65,7 @@ export function countCopies(
   );
   // A host outside `asked` may still hold a replica, which counts towards the total.
   // So does a damaged replica, whose repair `unrepairedDamage` checks.
-  const holders = allowed.filter((host) => canRead(world, [host], write, stores));
+  const holders = allowed.filter((host) => writes.some((write) => canRead(world, [host], write, stores)));
   if (
     isBeyondRepair(
       world,
@@ -76,10 +80,11 @@ export function countCopies(
   if (encryptionRequired && versions.some(({ content: { keyId } }) => keyId === 0)) return null;
   // Hosts without encryption cannot use versions that were encrypted under an earlier policy.
   const hasSealed = versions.some(({ content: { keyId } }) => keyId !== 0);
+  const sinceUs = world.nowUs - REPAIR_US - retryUsOf(world);
   const eligible = allowed.filter(
     (host) =>
       asked.includes(host) &&
-      !mayFillUp(world, host) &&
+      !world.faultModel.space.lacks(host, pod, 'replica', sinceUs) &&
       !isHandingOver(world, host) &&
       host.spec.podStorage!.maxPodBytes >= sizeBytes &&
       (host.spec.podStorage!.encryption || !hasSealed),
@@ -90,7 +95,9 @@ export function countCopies(
     (host) =>
       encryptionRequired &&
       trustOf(world, host.peer) === PEER &&
-      copyOn(host, pod.id)?.versions.some((one) => one.writer === person && one.n === n),
+      copyOn(host, pod.id)?.versions.some((one) =>
+        writes.some(({ person, n }) => one.writer === person && one.n === n),
+      ),
   ).length;
   const unfit = allowed.filter((host) => asked.includes(host)).length - eligible;
   return { holders: holders.length, least: Math.min(podCopies - keyless, eligible), unfit };
@@ -122,8 +129,14 @@ export function findEligibleHosts(
       allows(policy, reply.region) &&
       ceilingKnownTo(world, machine, peer) >= COMMUNITY &&
       ((adversary === null && !wasDemoted(world, other)) || reply.trust >= COMMUNITY);
-    return isThere && isFit && isKnown && !mayFillUp(world, other);
+    const hasSpace = !world.faultModel.space.lacks(other, pod, 'write', world.nowUs - retryUsOf(world));
+    return isThere && isFit && isKnown && hasSpace;
   });
+}
+
+/** Returns how long a host that had no space for a replica may be skipped. */
+function retryUsOf(world: World): number {
+  return parameterRangesOf(world)[1].podRepairAfterUs;
 }
 
 /** Returns true if a host is honest and its trust level cannot change during the run. */
@@ -139,9 +152,10 @@ export function isDurable(policy: OwnedPolicy, { spec }: Machine): boolean {
   return isRequired && allows(policy, spec.region);
 }
 
-/** Returns true if the host's region, trust level and encryption support allow it to be the primary (R6.1-6). */
-export function mayBePrimary(policy: OwnedPolicy, host: Machine): boolean {
+/** Returns true if the host's region, present trust level and encryption support allow it to be the primary (R6.1-6). */
+export function mayBePrimary(world: World, policy: OwnedPolicy, host: Machine): boolean {
   const { podStorage, claimedTrust, attestedTrust } = host.spec;
   const isSealing = !policy.document.terms.policy.encryptionRequired || podStorage?.encryption === true;
-  return isDurable(policy, host) && isSealing && Math.min(claimedTrust, attestedTrust) >= VERIFIED;
+  const level = Math.min(claimedTrust, attestedTrust, ceilingKnownTo(world, host, host.peer));
+  return isDurable(policy, host) && isSealing && level >= VERIFIED && !lacksRequiredAudit(world, host);
 }

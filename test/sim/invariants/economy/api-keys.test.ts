@@ -63,7 +63,7 @@ describe('api-key-limits', () => {
       const violations: string[] = [];
       const check = Object.assign(new KeyLimitsCheck(new Lineage()), {
         revoked: keyOwners.keys[0],
-        violate: (_: unknown, what: string) => violations.push(what),
+        violateFor: (_promised: unknown, _world: unknown, what: string) => violations.push(what),
       } as object);
       check.onSent(world, { from: gateway.peer, body: { fault: '', stored: 1, needed: 1 } } as never);
       return violations;

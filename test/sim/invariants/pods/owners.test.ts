@@ -12,6 +12,7 @@ import { Lineage } from '../../../../sim/checks/lineage.ts';
 import { simulate } from '../../../../sim/run/simulate.ts';
 import { testEnvelope, type TestEnvelope } from '../../../support/test-envelope.ts';
 import { ALWAYS_CONSENTING, podScenario } from '../../support/pod-scenario.ts';
+import { majorityOn } from '../../../../sim/invariants/fault-model/pod-hosts.ts';
 import { viewOf } from '../../../../sim/invariants/support/host-views.ts';
 import { copyOn, podHostsOf, policiesOn } from '../../../../sim/invariants/support/stored-data.ts';
 
@@ -162,7 +163,11 @@ describe('invariants for pod owners', () => {
       }
       for (const host of [world.machines[HOST], ...others].slice(0, wiped))
         Object.defineProperty(host, 'diskLostUs', { value: world.nowUs });
-      if (isReset) world.orders.majorityResets.order(world.machines[HOST]);
+      if (isReset) {
+        world.orders.majorityResets.order(world.machines[HOST]);
+        const stored = majorityOn(world.machines[HOST])!;
+        stored.set = { ...stored.set!, resetWallUs: WALL_EPOCH_US + world.nowUs };
+      }
       const invariant = new DataResidencyCheck(lineage);
       invariant.onSent(world, say(POD_COPY, HOST, { copy: copyOn(world.machines[HOST], pod.id) }));
       return invariant.violated;

@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import { FOUND } from '../../../../core/schema/kinds.ts';
+import { FOUND, STORE } from '../../../../core/schema/kinds.ts';
 import { Lineage } from '../../../../sim/checks/lineage.ts';
 import { writtenBy } from '../../../../sim/invariants/support/written-records.ts';
 import { AuditCheck } from '../../../../sim/invariants/trust/audits.ts';
@@ -37,7 +37,7 @@ describe('audits', () => {
     expect([offer(3), offer(4)]).to.deep.equal([1, 2]);
     const [stored] = writtenBy(world.machines[0]!)!.rulings.values();
     Object.assign(stored!.ruling!, { audit: { report: 'r', disclosure: 'd', promisedPpm: 1e6 } });
-    invariant.onTick(world);
+    invariant.onSent(world, envelopeOf(STORE, 0, 0, { writes: [{ key: 'rulings/audit/a', record: null }] }));
     expect(invariant.breaches[2]!.what).to.match(/stores an audit that no accredited third party has signed/);
   });
 });

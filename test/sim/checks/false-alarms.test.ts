@@ -1,0 +1,90 @@
+import { expect } from 'chai';
+import { SECOND_US } from '../../../core/kernel/time.ts';
+import { conditionsOf } from '../../../sim/checks/recovery-conditions.ts';
+import { pendingPolicies } from '../../../sim/checks/unmet-pods.ts';
+import { writtenRulings } from '../../../sim/invariants/fault-model/written-rulings.ts';
+import { writtenBy } from '../../../sim/invariants/support/written-records.ts';
+import { loadScenarioText } from '../../../sim/run/load.ts';
+import { simulate } from '../../../sim/run/simulate.ts';
+import type { ResolvedScenario } from '../../../sim/scenario/resolved.ts';
+import type { Watcher } from '../../../sim/world/watcher.ts';
+import { HOME } from '../support/pod-scenario.ts';
+
+function load(text: string): ResolvedScenario {
+  return loadScenarioText(`scenario: test\ninclude: [regions.yaml]\n${text}`, 'test.yaml');
+}
+
+describe('checks in a cluster whose decisions change who is trusted', () => {
+  it('demand agreement on members only among nodes with the same operators, and the same decisions from all', () => {
+    const unmetAfter = (change: string): string => {
+      const { world } = simulate(
+        load(`
+duration: 70s
+clusters:
+  france:
+    region: eu/fr
+    operators: { count: 3, threshold: 1 }
+    nodes: { a: { types: [gateway, index], count: 3 }, z: { types: [gateway] } }
+    governance: { ballot: 8s, timelock: 1s, proposals: [{ at: 15s, ${change} }] }
+faults: [{ cut: { isolate: france/z }, at: 12s }]`),
+      );
+      return conditionsOf(world, world.machines)
+        .map(({ what }) => what)
+        .join('\n');
+    };
+    expect(unmetAfter('parameters: { retries: 5 }')).to.match(/does not see france\/z/);
+    expect(unmetAfter('threshold: 2'))
+      .to.match(/france\/z.* lacks a decision/)
+      .and.not.match(/does not (see|list)/);
+  });
+
+  it('demand no write from hosts that a renewal has left without the required audit', () => {
+    const pendingWith = (change: string): string[] => {
+      const scenario = load(`
+duration: 100s
+boards: true
+clusters:
+  france:
+    region: eu/fr
+    operators: { count: 1, term: 60s }
+    nodes: { host: { types: [gateway, index, pod-host], count: 2, trust: verified, podStorage: 20MB } }
+    governance: { ballot: 8s, timelock: 1s, proposals: [{ at: 12s, ${change} }] }
+pods: [{ in: france, people: 1, rate: 60/min, home: eu/fr, size: 1kB, from: 8s, until: 20s, reads: 0% }]`);
+      const { world } = simulate(scenario);
+      // The owner has begun to encrypt the pod, which takes a write.
+      const [{ policies, requests }] = world.podOwners.pods;
+      const { document } = policies[0];
+      const terms = { ...document.terms, version: 2, policy: { ...HOME, encryptionRequired: true } };
+      policies.push({ document: { ...document, terms }, askedUs: world.nowUs, inForceUs: Infinity });
+      requests.push({ ...requests.at(-1)!, act: 'write', toward: 2 });
+      return pendingPolicies(world, world.machines);
+    };
+    expect(pendingWith('parameters: { retries: 5 }')).to.have.length(1);
+    expect(pendingWith('requireAudits: true')).to.deep.equal([]);
+  });
+
+  it('accept an audit that was stored just before a fork rolled back its auditor', () => {
+    const scenario = load(`
+duration: 42s
+clusters:
+  france:
+    region: eu/fr
+    operators: { count: 1 }
+    nodes: { teller: { types: [gateway, index] }, other: { types: [gateway, index], trust: community } }
+    governance: { ballot: 8s, timelock: 1s, proposals: [{ at: 15s, auditors: { france/teller-1: true } }] }
+orders: [{ at: 40100ms, verify: { nodes: france/other, auditor: france/teller-1, for: 1h } }]`);
+    // Every node that has stored the audit loses its decisions before the next tick.
+    const watcher: Watcher = {
+      onSent({ machines, nowUs }) {
+        for (const machine of nowUs > 40.5 * SECOND_US ? machines : []) {
+          const { logs } = writtenBy(machine)!;
+          for (const [key, log] of writtenRulings(machine).length > 0 ? logs : [])
+            logs.set(key, { ...log, decisions: [], chain: { names: log.chain.names.slice(0, 1) } });
+        }
+      },
+    };
+    const { world, checker } = simulate(scenario, { watchers: [watcher] });
+    expect(world.machines.flatMap(writtenRulings).filter(({ audit }) => audit)).not.to.deep.equal([]);
+    expect(checker.invariants.find(({ name }) => name === 'audits-honoured')!.breaches).to.deep.equal([]);
+  });
+});
