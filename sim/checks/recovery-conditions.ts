@@ -52,7 +52,7 @@ function underSameOperators(find: FindUnmet): FindUnmet {
     const groups = new Map<string, Machine[]>();
     for (const machine of machines) {
       const { operators, threshold } = termAt(world, machine, world.stepper.clockOf(machine).wallUs);
-      const key = `${operators.toSorted().join()} ${threshold}`;
+      const key = `${operators.toSorted((left, right) => (left < right ? -1 : 1)).join()} ${threshold}`;
       groups.set(key, [...(groups.get(key) ?? []), machine]);
     }
     return [...groups.values()].flatMap((group) => find(world, group));

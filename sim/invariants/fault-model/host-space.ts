@@ -1,5 +1,4 @@
 /** Reads from the disks whether a pod host has the space for a pod. */
-import { MAX_UPLOADS } from '../../../core/schema/pod-chunks.ts';
 import type { OwnedPod } from '../../people/pods/owned-pod.ts';
 import type { Machine } from '../../world/machine.ts';
 import type { World } from '../../world/world.ts';
@@ -10,6 +9,8 @@ import { bytesOf, copyOn, sizeOf, storedVersionsOf } from '../support/stored-dat
 export const OWNER_SHARE = 0.8;
 /** A host with the space for this many versions of every pod is never excused, so it need not be measured. */
 const AMPLE_VERSIONS = 4;
+/** A host stages up to four uploads of a pod, and one transfer from another host. */
+const MOST_TRANSFERS = 5;
 
 /** `replica`: the space for all versions that the disks have. `write`: for those and one more. */
 type Need = 'replica' | 'write';
@@ -78,7 +79,7 @@ function measureUse(world: World, host: Machine): Map<OwnedPod, Use> {
     const versions = copyOn(host, pod.id)?.versions ?? [];
     const stagedChunks = host.disk.records.under('pod-staged', pod.id)?.podStaged?.chunks.length ?? 0;
     // Each staged chunk may belong to another transfer, which reserves its whole size.
-    const transfers = Math.min(stagedChunks, MAX_UPLOADS + 1) + (pod.open?.act === 'write' ? 1 : 0);
+    const transfers = Math.min(stagedChunks, MOST_TRANSFERS) + (pod.open?.act === 'write' ? 1 : 0);
     used.set(pod, {
       storedBytes: versions.reduce((sum, version) => sum + sizeOf(version), 0),
       reservedBytes: transfers * scenario.pods![pod.group].sizeBytes,

@@ -1,6 +1,4 @@
 /** Reads from the disks which promises an operator's reset of a majority may have undone (R6.1-11). */
-import { savedShape } from '../../../core/economy/api-keys/state.ts';
-import { readDocument } from '../../../core/kernel/document-codec.ts';
 import type { StoredHostSet } from '../../../core/schema/host-sets.ts';
 import type { Machine } from '../../world/machine.ts';
 import type { World } from '../../world/world.ts';
@@ -30,7 +28,7 @@ export class ResetHistory {
   findUndoneUntil(world: World): number | null {
     const { hosts } = this;
     if (!hosts.some(({ cluster }) => wasMajorityReset(world, cluster))) return null;
-    const stored = new Map(hosts.map((host) => [host, this.readSet(host)]));
+    const stored = new Map(hosts.map((host) => [host, this.readSet(world, host)]));
     const latestWallUs = Math.max(...[...stored.values()].map((one) => one?.set?.resetWallUs ?? 0));
     if (latestWallUs > this.resetWallUs) {
       this.resetWallUs = latestWallUs;
@@ -59,11 +57,7 @@ export class ResetHistory {
     return 2 * present.length >= new Set(listed.map((one) => one.host)).size;
   }
 
-  private readSet(host: Machine): StoredHostSet | null {
-    if (this.kind === 'policies') return majorityOn(host);
-    const document = host.disk.records.get('api-keys/own')?.feature?.document;
-    return document === undefined
-      ? null
-      : (readDocument(host.node.pure, savedShape, document)?.majority ?? null);
+  private readSet({ orders }: World, host: Machine): StoredHostSet | null {
+    return this.kind === 'policies' ? majorityOn(host) : orders.keyOwners.hostSetOnDisk(host);
   }
 }

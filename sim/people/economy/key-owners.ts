@@ -2,6 +2,7 @@ import { KEY_SPEND, KEY_SUBMIT, KEY_SUBMITTED } from '../../../core/economy/api-
 import { idOfGrant, revocationHash, type Grant } from '../../../core/economy/api-keys/documents.ts';
 import { keyStatusOf, type KeyStatus } from '../../../core/economy/api-keys/key-status.ts';
 import { savedShape } from '../../../core/economy/api-keys/state.ts';
+import type { StoredHostSet } from '../../../core/schema/host-sets.ts';
 import { readDocument } from '../../../core/kernel/document-codec.ts';
 import type { Envelope } from '../../../core/kernel/envelope.ts';
 import type { BodyFor, Kind } from '../../../core/kernel/payload.ts';
@@ -188,6 +189,12 @@ export class KeyOwners {
     return (
       stored !== undefined && typeof readDocument(node.pure, savedShape, stored)?.key?.revocation === 'string'
     );
+  }
+
+  /** Returns the set of key hosts that a node has on its disk. */
+  hostSetOnDisk({ disk, node }: Machine): StoredHostSet | null {
+    const stored = disk.records.get('api-keys/own')?.feature?.document;
+    return stored === undefined ? null : (readDocument(node.pure, savedShape, stored)?.majority ?? null);
   }
 
   private gatewaysOf(cluster: number): Machine[] {
