@@ -5,6 +5,7 @@ import { fingerprintOf } from '../../core/board/shapes.ts';
 import { writeDurably } from '../../live/base/durable-file.ts';
 import { hasIdentity, openIdentity, readIdentity, type Identity } from '../../live/base/identity.ts';
 import { formatKey, idOfKeyText } from '../../live/base/key-text.ts';
+import { markNewKey } from '../../live/client/kept/completeness.ts';
 import { GATEWAY_FILE } from '../connection/saved-gateway.ts';
 import { escapeControls, printError } from '../terminal/lines.ts';
 import { UsageError } from '../terminal/usage.ts';
@@ -13,6 +14,7 @@ import { printStepsAfterKey } from '../terminal/next-steps.ts';
 export function showKey(folder: string, { saveGateway }: { readonly saveGateway?: string }): number {
   const isNew = !hasIdentity(folder);
   const { id, publicKey } = openIdentity(folder);
+  if (isNew) markNewKey(folder);
   if (isNew)
     printError(`Created a key in ${folder}. Back the folder up, and never share it. Its public part is:`);
   console.log(formatKey(publicKey));

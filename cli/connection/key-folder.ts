@@ -9,10 +9,14 @@ import { KeptLedger, namedEntryOf } from '../../live/client/kept/kept-ledger.ts'
 import { syncWithNode } from '../../live/client/kept/resubmitting.ts';
 import { callAdmin } from '../../live/folder/admin-socket.ts';
 import { afterWrites, isFirstInCommand } from '../terminal/follow-ups.ts';
-import { escapeControls, printError } from '../terminal/lines.ts';
+import { escapeControls, printError, printNote } from '../terminal/lines.ts';
 
 function warn(text: string): void {
   if (isFirstInCommand(text)) printError(`warning: ${escapeControls(text)}.`);
+}
+
+function note(text: string): void {
+  printNote(`${escapeControls(text)}.`);
 }
 
 /**
@@ -32,7 +36,7 @@ export async function fillKeyFolder(folder: string | null, nodeFolder: string): 
     const ids = new LiveIds([]);
     const log = new DecisionLog((await read('/v1/cluster'))['decisions'], ids, nodeFolder);
     if (!log.authority.operators.includes(ids.peerOf(operator.identity.id))) return false;
-    const sync = new FolderSync(operator, genesisHash(ids, log.genesis));
+    const sync = new FolderSync(operator, genesisHash(ids, log.genesis), ids);
     const difference = await sync.compare(read);
     sync.keepLog(log);
     sync.keepEntries(difference);
@@ -45,7 +49,7 @@ async function attempt(
   sync: (operator: OperatorFolder) => Promise<boolean>,
 ): Promise<boolean> {
   if (folder === null || !hasIdentity(folder)) return false;
-  return sync({ folder, identity: readIdentity(folder), warn }).catch((error: unknown) => {
+  return sync({ folder, identity: readIdentity(folder), warn, note }).catch((error: unknown) => {
     // The command itself reports a node that does not answer, or a key that is not an operator's.
     if (!(error instanceof CallError))
       warn(`${folder} was not compared with the cluster: ${(error as Error).message}`);

@@ -31,6 +31,10 @@ export interface NamedEntry {
 
 /** The response of `GET /v1/cluster/kept`. */
 export interface KeptDifference {
+  /** The cluster's latest rollback. */
+  readonly rollback: { readonly wallUs: number; readonly state: 'waiting' | 'closed' | 'open' } | null;
+  /** True if the cluster wants this operator's resubmission. */
+  readonly isAwaited: boolean;
   /** The checksum of the node's charter, chosen decisions and settlements. */
   readonly logSum: string;
   /** The groups whose checksums differ from the caller's. The lists below cover only these. */

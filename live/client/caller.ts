@@ -79,6 +79,8 @@ export interface NodeCard {
   readonly models: readonly string[];
   /** True if the node requires signed requests at this address. */
   readonly isGuarded: boolean;
+  /** The hash of the cluster's genesis record. */
+  readonly genesis: string;
 }
 
 export class Caller {
@@ -232,7 +234,18 @@ export async function readCard(address: string, reader: Identity | null = null):
   const { id, cluster, region, types } = manifest;
   if (isGuarded && reader !== null && !('load' in answer)) answer = await readFrom(address, path, reader, id);
   const { load } = answer as { load?: { installedModels?: string[] } };
-  return { name, id, cluster, region, types, bootNumber, models: load?.installedModels ?? [], isGuarded };
+  const models = load?.installedModels ?? [];
+  return {
+    name,
+    id,
+    cluster,
+    region,
+    types,
+    bootNumber,
+    models,
+    isGuarded,
+    genesis: String(answer['genesis']),
+  };
 }
 
 /** Fetches JSON from a node, or rejects. `reader` signs the request, and `id` is the node's id, if known. */

@@ -11,7 +11,8 @@ import { Caller } from './caller.ts';
 import { GatewayCalls } from './gateway-calls.ts';
 import { listMembers, type Member } from './members.ts';
 import type { TrustLevel } from './node-manifest.ts';
-import { PodOwner } from './pod-owner.ts';
+import { openPodOwner } from './pod-keeper.ts';
+import type { PodOwner } from './pod-owner.ts';
 import { listModelsAt } from './publisher.ts';
 import { askStreamed } from './streamed-answer.ts';
 import { acceptGatewayInvitation } from '../base/gateway-invitation.ts';
@@ -19,7 +20,7 @@ import { acceptGatewayInvitation } from '../base/gateway-invitation.ts';
 export interface ClientOptions {
   /** A gateway's URL or invitation, or several in order of preference. */
   readonly gateway: string | readonly string[];
-  /** The folder of the key that signs requests, as made by `watershed pod key`. */
+  /** The folder of the key that signs requests, as made by `watershed pod key`. It also keeps deletions and policies. */
   readonly key: string;
   /** PEM certificates. If given, this process trusts only these for the gateways. */
   readonly ca?: string | Buffer;
@@ -65,7 +66,7 @@ export async function connect({ gateway, key, ca }: ClientOptions): Promise<Clie
   const identity = readIdentity(key);
   const calls = new GatewayCalls(identity, gateways);
   await calls.first(CONNECT_MS);
-  return new Client(identity, gateways, calls);
+  return new Client(identity, gateways, calls, key);
 }
 
 /** A client holds no connection, so it need not be closed. */
@@ -78,9 +79,9 @@ export class Client {
   readonly #gateways: readonly string[];
   readonly #calls: GatewayCalls;
 
-  constructor(identity: Identity, gateways: readonly string[], calls: GatewayCalls) {
+  constructor(identity: Identity, gateways: readonly string[], calls: GatewayCalls, folder: string) {
     this.id = identity.id;
-    this.pods = new PodOwner(identity, gateways);
+    this.pods = openPodOwner(identity, gateways, folder, (text) => process.emitWarning(text));
     this.apiKeys = new ApiKeyClient(identity, gateways);
     this.#identity = identity;
     this.#gateways = gateways;

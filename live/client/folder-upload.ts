@@ -168,6 +168,9 @@ export class FolderUpload {
     if (same.state === 'damaged' || same.state === 'unreadable')
       return (await this.write(local, same, options, sha256)) ? 'repaired' : 'unconfirmed';
     if (same.state !== 'stored') return 'unconfirmed';
+    // A rollback may have lost this file's deletion. Another device resubmits that, unless it finds a later version.
+    if (same.versions.every(({ wallUs }) => wallUs < this.owner.rollbackWallUs))
+      return (await this.write(local, same, options, sha256)) ? 'identical' : 'unconfirmed';
     this.plan.seen?.set(local.path, sha256);
     this.vectors.set(same.number, same.vector);
     if (same.isFragile) this.fragileCount++;

@@ -50,6 +50,10 @@ export interface Gateway {
   readonly id: string;
   readonly name: string;
   readonly cluster: string;
+  /** The hash of the cluster's genesis record. */
+  readonly genesis: string;
+  /** The date of the cluster's latest rollback, or 0. */
+  readonly rollbackWallUs: number;
   readonly region: string;
 }
 
@@ -115,6 +119,7 @@ export class GatewayCalls {
   private readonly urls: readonly string[];
   private readonly known = new Map<string, Gateway>();
   private slowUntilMs = 0;
+  private latest: { readonly gateway: Gateway; readonly atMs: number } | null = null;
 
   constructor(identity: Identity, urls: readonly string[]) {
     this.identity = identity;
@@ -188,6 +193,20 @@ export class GatewayCalls {
       }
     }
     throw last;
+  }
+
+  /** The gateway that has described itself last, or null. */
+  get lastMet(): Gateway | null {
+    return this.latest?.gateway ?? null;
+  }
+
+  /** Returns a gateway's description that is at most `maxAgeMs` old. Rejects with GatewayRefused if none responds. */
+  async recent(maxAgeMs: number): Promise<Gateway> {
+    if (this.latest === null) return this.first(ROUND_TRIP_MS);
+    const { gateway, atMs } = this.latest;
+    if (performance.now() - atMs <= maxAgeMs) return gateway;
+    this.known.delete(gateway.url);
+    return this.identify(gateway.url, ROUND_TRIP_MS).catch(() => this.first(ROUND_TRIP_MS));
   }
 
   /** Repeats a call at one gateway while its transfer makes progress (R5.2-5), and adds that time to the patience. */
@@ -289,6 +308,7 @@ export class GatewayCalls {
     if (mismatch !== null) throw GatewayRefused.definitely(OTHER_PROTOCOL, `${url}: ${mismatch}`);
     if (!adoptTime(url, wallMs, sentMs)) throw wrongClock(Number(wallMs));
     this.known.set(url, gateway);
+    this.latest = { gateway, atMs: performance.now() };
     return gateway;
   }
 }
@@ -345,13 +365,18 @@ async function send(
 /** Returns null if the response is not a node description. */
 function gatewayOf(url: string, answer: Uint8Array): Gateway | null {
   try {
-    const { name, manifest } = fieldsOf(JSON.parse(Buffer.from(answer).toString('utf8')), url);
+    const { name, genesis, rollback, manifest } = fieldsOf(
+      JSON.parse(Buffer.from(answer).toString('utf8')),
+      url,
+    );
     const { id, cluster, region } = fieldsOf(manifest, url);
     return {
       url,
       id: String(id),
       name: String(name),
       cluster: String(cluster),
+      genesis: String(genesis),
+      rollbackWallUs: Number(fieldsOf(rollback ?? {}, url)['wallUs'] ?? 0),
       region: String(region),
     };
   } catch {

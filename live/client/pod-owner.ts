@@ -69,6 +69,24 @@ export type {
 export interface PodOwnerOptions {
   /** Total time allowed for the retries of one call, from 1 to 60,000. Default 20,000. A chunk gets three times as long. */
   readonly patienceMs?: number;
+  /** @internal */
+  readonly keeper?: ChangeKeeper;
+}
+
+/**
+ * Keeps the owner's deletions and policies for a cluster that loses them; see pod-keeper.ts.
+ * @internal
+ */
+export interface ChangeKeeper {
+  /** The date of the cluster's latest rollback, or 0. */
+  readonly rollbackWallUs: number;
+  resubmit(gateways: GatewayCalls): Promise<void>;
+  keep(
+    gateways: GatewayCalls,
+    deleted: readonly number[],
+    policies: readonly PodPolicy[],
+    leastWallUs?: number,
+  ): void;
 }
 
 /** A standing consent that can pass from one client to another. */
@@ -87,6 +105,7 @@ export class PodOwner {
   private readonly calls: PodCalls;
   private readonly places: PodReplicas;
   private readonly patienceMs: number;
+  private readonly keeper: ChangeKeeper | undefined;
 
   /** @param gateways gateway URLs, in order of preference */
   constructor(identity: Identity, gateways: readonly string[], options: PodOwnerOptions = {}) {
@@ -95,6 +114,7 @@ export class PodOwner {
     this.patienceMs = options.patienceMs ?? DEFAULT_PATIENCE_MS;
     this.calls = new PodCalls(identity, this.ids, new GatewayCalls(identity, gateways), this.patienceMs);
     this.places = new PodReplicas(this.calls);
+    this.keeper = options.keeper;
   }
 
   get id(): string {
@@ -104,6 +124,22 @@ export class PodOwner {
   /** Returns the gateways' time, or the local time before any of them has responded. */
   nowMs(): number {
     return this.calls.gateways.nowMs();
+  }
+
+  /**
+   * The date of the cluster's latest rollback, as of the last call, or 0.
+   * @internal
+   */
+  get rollbackWallUs(): number {
+    return this.keeper?.rollbackWallUs ?? 0;
+  }
+
+  /**
+   * Sends the deletions and policies that the cluster has lost. It precedes every call that depends on them.
+   * @internal
+   */
+  async resubmit(): Promise<void> {
+    await this.keeper?.resubmit(this.calls.gateways);
   }
 
   podId(number: number, owner = this.id): string {
@@ -136,6 +172,7 @@ export class PodOwner {
     policy: PodPolicy,
     key: string = randomUUID(),
   ): Promise<readonly { host: string; isFormer: boolean }[]> {
+    await this.resubmit();
     const body = JSON.stringify(this.toJson(podPolicyShape, policy));
     const {
       body: sent,
@@ -148,6 +185,7 @@ export class PodOwner {
       key,
       patienceMs: this.patienceMs,
     });
+    this.keeper?.keep(this.calls.gateways, [], [policy]);
     return (sent.missing ?? []).map((peer) => ({
       host: this.nameIn(names, peer),
       isFormer: former.includes(this.ids.idOf(peer)),
@@ -173,6 +211,7 @@ export class PodOwner {
     contents: Uint8Array | Blob | ByteSource,
     options: UploadOptions = {},
   ): Promise<PodWriteResult> {
+    await this.resubmit();
     const { number } = policy.terms;
     const result = await upload(this.calls, policy, sourceOf(contents), options, () => this.where(number));
     if (!result.isSuperseded) await checkWriteQuorum(this.places, this.calls.pathOf(number), result);
@@ -180,28 +219,33 @@ export class PodOwner {
   }
 
   /** Reads a pod into memory. Other users need the owner's `permission`. `all` adds old versions that a legal hold retains. */
-  read(
+  async read(
     number: number,
     owner = this.id,
     permission: Permission | null = null,
     which: 'last' | 'all' = 'last',
   ): Promise<PodContents> {
+    await this.resubmit();
     return new PodReader(this.calls, number, { owner, permission, which }).read();
   }
 
   /** Like `read`, but transfers a large version only when its `download` is called. */
-  open(number: number, options: OpenOptions = {}): Promise<OpenPod> {
+  async open(number: number, options: OpenOptions = {}): Promise<OpenPod> {
+    await this.resubmit();
     return new PodReader(this.calls, number, options).open();
   }
 
   /** Returns a pod's versions, policy and access receipts, without the contents. */
-  look(
+  async look(
     number: number,
     owner = this.id,
     permission: Permission | null = null,
     which: 'last' | 'all' = 'last',
   ): Promise<PodDescription> {
-    return new PodReader(this.calls, number, { owner, permission, which }).look();
+    await this.resubmit();
+    const description = await new PodReader(this.calls, number, { owner, permission, which }).look();
+    if (owner === this.id) this.keeper?.keep(this.calls.gateways, [], [description.policy]);
+    return description;
   }
 
   /** Rejects with the code `TOO_FEW_HOSTS` unless more than half of the pod hosts answer, or the pod is already deleted. */
@@ -218,6 +262,7 @@ export class PodOwner {
     waitMs = 5_000,
     { force = false }: { readonly force?: boolean } = {},
   ): Promise<PodDeletionState> {
+    await this.resubmit();
     if (!force) await this.checkDeletable(number);
     const signature = signHash(this.identity, deletionHash(this.ids, this.peer, number));
     const { body, names } = await this.calls.json(records.podDeletedBody, {
@@ -231,6 +276,7 @@ export class PodOwner {
     });
     const nameOf = (peer: Peer): string => this.nameIn(names, peer);
     const { pod, isCertified, missing, by, atWallUs } = body;
+    this.keeper?.keep(this.calls.gateways, [number], [], atWallUs);
     const isQualified = !isCertified && body.signature !== '';
     const state = { pod, isCertified, isQualified, atWallUs, signature: body.signature };
     const hash = isQualified
@@ -242,7 +288,8 @@ export class PodOwner {
   }
 
   /** Asks every pod host in the cluster about its replica of a pod. */
-  where(number: number): Promise<ReplicaState[]> {
+  async where(number: number): Promise<ReplicaState[]> {
+    await this.resubmit();
     return this.places.of(this.calls.pathOf(number));
   }
 
@@ -255,8 +302,16 @@ export class PodOwner {
   }
 
   /** Like `pods`, but adds each pod's `state` and `isFragile`, its current `versions`, and the `vector` that replaces them. */
-  list(options: ListingOptions = {}): Promise<ListedPod[]> {
-    return this.places.list(options);
+  async list(options: ListingOptions = {}): Promise<ListedPod[]> {
+    await this.resubmit();
+    const pods = await this.places.list(options);
+    const deleted = pods.flatMap(({ number, policy }) => (policy === null ? [number] : []));
+    this.keeper?.keep(
+      this.calls.gateways,
+      deleted,
+      pods.flatMap(({ policy }) => policy ?? []),
+    );
+    return pods;
   }
 
   /** Returns the name of the gateways' cluster. */
@@ -368,6 +423,7 @@ export class PodOwner {
     owner = this.id,
     taken: Vector = [],
   ): Promise<records.PodConsented> {
+    await this.resubmit();
     const log = { matters: [], patterns: [], withdrawals: [], all: null, ...consentLog };
     const fields = { told: this.toJson(consentLogShape, log), taken: this.toJson(vectorShape, taken) };
     const { body } = await this.calls.json(records.podConsentedBody, {

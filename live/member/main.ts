@@ -44,6 +44,7 @@ function chooseScreen(): [content: HTMLElement, navigation?: HTMLElement, standi
   // Without this permission, the browser may erase the key to make room. The Account tab shows the result.
   if (session === undefined) void navigator.storage?.persist().catch(() => false);
   session ??= new Session(readIdentity(FOLDER));
+  void session.owner.resubmit();
   const navigation = element('nav', {}, ...links);
   return [TABS[current](session), navigation, showStanding(session, current === 'Chat' ? navigation : null)];
 }

@@ -91,6 +91,7 @@ function listWarnings({ session, tasks }: FilesTab): Child[] {
     return loaded(async (reload) => showCertificate(await deletePod(session, number), reload));
   };
   return [
+    ...session.notices.map((text) => problem(`${text[0].toUpperCase()}${text.slice(1)}.`)),
     failure !== null && problem(`This list may be out of date. ${describeError(failure)}`),
     silentHosts.length > 0 &&
       problem(

@@ -2,7 +2,8 @@
 import type { Peer } from '../../core/kernel/peers.ts';
 import { LiveIds, type Identity } from '../base/identity.ts';
 import { AccountClient } from '../client/account-client.ts';
-import { PodOwner } from '../client/pod-owner.ts';
+import { openPodOwner } from '../client/pod-keeper.ts';
+import type { PodOwner } from '../client/pod-owner.ts';
 import { PodRecords } from '../client/pod-records.ts';
 import { Receipts } from '../client/receipts.ts';
 import { FileStore } from './file-store.ts';
@@ -31,12 +32,14 @@ export class Session {
   readonly identity: Identity;
   readonly client: AccountClient;
   readonly owner: PodOwner;
+  /** What a resubmission after a restore has left out. */
+  readonly notices: string[] = [];
   readonly files: FileStore = new FileStore(this);
 
   constructor(identity: Identity) {
     this.identity = identity;
     this.client = new AccountClient(identity, [location.origin]);
-    this.owner = new PodOwner(identity, [location.origin]);
+    this.owner = openPodOwner(identity, [location.origin], FOLDER, (text) => this.notices.push(text));
   }
 
   /** The list is read afresh, because another tab may have changed it. */

@@ -1,4 +1,6 @@
 import { PodRecords } from '../../../live/client/pod-records.ts';
+import { openPodOwner } from '../../../live/client/pod-keeper.ts';
+import { escapeControls, printNote } from '../../terminal/lines.ts';
 import { PodLog } from '../../../live/client/pod-log.ts';
 import { formatGrant, readGrant } from '../../../live/client/pod-grants.ts';
 import { PodAgents } from '../../../live/client/pod-agents.ts';
@@ -67,7 +69,11 @@ export async function runPodVerb(
   const pod = namesPod ? new PodRecords(where.owner, new PodOwner(identity, [])).lookUp(name) : undefined;
   const isEnding = verb === 'delete' || verb === 'certificate';
   const gateways = (pod && (await findGatewaysOf(pod, identity, where.federation, isEnding))) ?? all;
-  const owner = new PodOwner(identity, gateways);
+  const owner = openPodOwner(identity, gateways, where.owner, (text) =>
+    printNote(`${escapeControls(text)}.`),
+  );
+  // This may change the records, so it precedes reading them.
+  if (gateways.length > 0) await owner.resubmit();
   const agents = new PodAgents(owner, gateways);
   const records = new PodRecords(where.owner, owner);
   const commands = new PodCommands(owner, records, new PodLog(where.owner, owner), agents, gateways);

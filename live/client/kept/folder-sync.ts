@@ -3,12 +3,13 @@ import { renameSync } from 'node:fs';
 import type { LedgerDocument } from '../../../core/economy/ledger/documents.ts';
 import type { GovernanceDocument } from '../../../core/governance/documents/documents.ts';
 import { nameOfDocument } from '../../../core/governance/log/archive.ts';
-import { LiveIds, type Identity } from '../../base/identity.ts';
+import type { Identity, LiveIds } from '../../base/identity.ts';
 import { fieldsOf, JsonError } from '../../base/json-shape.ts';
-import { groupOf, groupSumsOf, sumOf, type KeptDifference } from '../../base/name-sums.ts';
+import { groupOf, groupSumsOf, sumOf, type KeptDifference, type NamedEntry } from '../../base/name-sums.ts';
 import { CallFailed } from '../caller.ts';
 import type { DecisionLog } from '../decision-log.ts';
 import { readLedgerDocument } from '../ledger-client.ts';
+import { readKeptState, updateKeptState, type KeptState } from './completeness.ts';
 import { KeptLedger, findClearedMemos, namedEntryOf } from './kept-ledger.ts';
 import { keepLog, logFileOf, readKeptLog } from './kept-log.ts';
 
@@ -17,6 +18,7 @@ export interface OperatorFolder {
   readonly identity: Identity;
   /** Receives what the operator should know. No problem of the folder stops a command. */
   readonly warn: (text: string) => void;
+  readonly note: (text: string) => void;
 }
 
 /** Reads a route of the node as JSON. */
@@ -24,18 +26,21 @@ export type ReadRoute = (path: string) => Promise<Record<string, unknown>>;
 
 /** One comparison of a key folder with a node of one cluster. */
 export class FolderSync {
-  readonly ids = new LiveIds([]);
+  readonly ids: LiveIds;
   readonly operator: OperatorFolder;
   readonly genesis: string;
   /** The charter, decisions and settlements that the folder had at the start. */
   readonly keptLog: readonly GovernanceDocument[];
+  state: KeptState;
   /** True once a write has failed. */
-  hasFailed = false;
+  private hasFailed = false;
   private readonly ledger: KeptLedger;
   private readonly entries: Map<string, unknown>;
 
   /** Throws if the folder cannot be read. */
-  constructor(operator: OperatorFolder, genesis: string) {
+  constructor(operator: OperatorFolder, genesis: string, ids: LiveIds) {
+    this.ids = ids;
+    this.state = readKeptState(operator.folder, genesis);
     this.operator = operator;
     this.genesis = genesis;
     this.ledger = new KeptLedger(operator.folder, genesis);
@@ -51,6 +56,7 @@ export class FolderSync {
     } catch (error) {
       if (!(error instanceof JsonError)) throw error;
       const path = logFileOf(folder, this.genesis);
+      this.updateState({ completeAfterWallUs: null });
       renameSync(path, `${path}.damaged`);
       warn(`${path} is damaged, and is replaced with the cluster's decisions`);
       return [];
@@ -58,7 +64,7 @@ export class FolderSync {
   }
 
   /** Runs a write to the folder. After a failure, it warns and skips all later writes. */
-  write(act: () => void): void {
+  private write(act: () => void): void {
     if (this.hasFailed) return;
     try {
       act();
@@ -66,6 +72,11 @@ export class FolderSync {
       this.hasFailed = true;
       this.operator.warn(describeUnwritable(this.operator.folder, error));
     }
+  }
+
+  updateState(change: Partial<KeptState>): void {
+    this.state = { ...this.state, ...change };
+    this.write(() => updateKeptState(this.operator.folder, this.genesis, change));
   }
 
   async compare(read: ReadRoute): Promise<KeptDifference> {
@@ -84,9 +95,31 @@ export class FolderSync {
   }
 
   /** Stores the node's entries and drops cleared names. Returns the kept entries that the node lacks. */
-  keepEntries({ groups, entries, cleared }: KeptDifference): LedgerDocument[] {
-    if (groups.length === 0) return [];
+  keepEntries(difference: KeptDifference): LedgerDocument[] {
+    const { rollback, entries } = difference;
     const added = entries.filter(({ name }) => !this.entries.has(name));
+    const claimsRollback =
+      rollback !== null && rollback.wallUs > (this.state.completeAfterWallUs ?? Infinity);
+    // The folder that signed an entry alone has stored it, so this one is an older copy.
+    if (claimsRollback && added.some((one) => this.isSignedAlone(one)))
+      this.updateState({ completeAfterWallUs: null });
+    const lacking = difference.groups.length === 0 ? [] : this.merge(difference, added);
+    if (this.state.completeAfterWallUs === null && (rollback?.state ?? 'open') === 'open')
+      this.updateState({ completeAfterWallUs: rollback?.wallUs ?? 0 });
+    return lacking;
+  }
+
+  /** Memos with names do not count, because the folder drops them once they are cleared. */
+  private isSignedAlone({ name, entry }: NamedEntry): boolean {
+    if (mayHoldName(entry)) return false;
+    const { signatures } = this.parse([[name, entry]])[0]!;
+    return signatures.every(({ operator }) => this.ids.idOf(operator) === this.operator.identity.id);
+  }
+
+  private merge(
+    { groups, entries, cleared }: KeptDifference,
+    added: readonly NamedEntry[],
+  ): LedgerDocument[] {
     for (const { name, entry } of added) this.entries.set(name, entry);
     const dropped = new Set([...cleared.filter((name) => this.entries.has(name)), ...this.findCleared()]);
     this.write(() => {
@@ -99,7 +132,7 @@ export class FolderSync {
   }
 
   private findCleared(): string[] {
-    const memos = [...this.entries].filter(([, entry]) => ['name', 'invitation'].includes(kindOf(entry)));
+    const memos = [...this.entries].filter(([, entry]) => mayHoldName(entry));
     return findClearedMemos(this.parse(memos)).map((memo) => namedEntryOf(this.ids, memo).name);
   }
 
@@ -109,8 +142,8 @@ export class FolderSync {
   }
 }
 
-function kindOf(entry: unknown): string {
-  return String(fieldsOf(entry, 'entry')['kind']);
+function mayHoldName(entry: unknown): boolean {
+  return ['name', 'invitation'].includes(String(fieldsOf(entry, 'entry')['kind']));
 }
 
 export function describeUnwritable(folder: string, error: unknown): string {

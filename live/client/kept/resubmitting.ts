@@ -1,29 +1,157 @@
-/** Sends a node the decisions and ledger entries that a key folder has and the node lacks. */
-import type { GovernanceDocument } from '../../../core/governance/documents/documents.ts';
-import { Caller, CallFailed, readFrom } from '../caller.ts';
+/**
+ * Sends a node the decisions and ledger entries that a key folder has and the node lacks, decisions first. If the cluster
+ * waits for this operator, it then states that the operator has resubmitted.
+ */
+import type { LedgerDocument } from '../../../core/economy/ledger/documents.ts';
+import { inResubmissionStages } from '../../../core/economy/ledger/kept-entries.ts';
+import { nameOfDocument } from '../../../core/economy/ledger/names.ts';
+import { codeOf, explain, type Reason } from '../../../core/wording/reason.ts';
+import { counted } from '../../../formats/quantity-text.ts';
+import type { KeptDifference } from '../../base/name-sums.ts';
+import { Caller, CallFailed, readFrom, rejection } from '../caller.ts';
 import { DecisionLog } from '../decision-log.ts';
-import { submitDocument } from '../operator.ts';
+import {
+  checkResubmission,
+  resubmitDecisions,
+  resubmitEntries,
+  stateResubmitted,
+  type RollbackCard,
+} from '../resubmission.ts';
 import { FolderSync, type OperatorFolder, type ReadRoute } from './folder-sync.ts';
 import { findMissingDocuments } from './kept-log.ts';
+
+/** Refusals that may pass. They stop a resubmission, because a later stage must not overtake the refused entry. */
+const TRANSIENT = ['disk-busy', 'disk-write-failed', 'ledger-full'];
+const MAX_WARNINGS = 10;
+const ACKNOWLEDGE = "a node's owner can open the cluster with `watershed node acknowledge-restore DIR --yes`";
 
 /** Brings the folder and the node at `url` up to date with each other. Returns true if the node got any decision. */
 export async function syncWithNode(operator: OperatorFolder, url: string): Promise<boolean> {
   const caller = await Caller.open(url, operator.identity);
-  const read: ReadRoute = (path) => readFrom(url, path, operator.identity, caller.card.id);
-  const sync = new FolderSync(operator, String((await read('/v1/node'))['genesis']));
-  const difference = await sync.compare(read);
-  const readLog = async (): Promise<DecisionLog> =>
-    new DecisionLog(await read('/v1/decisions'), caller.ids, caller.card.name);
-  let missing: GovernanceDocument[] = [];
-  if (!sync.hasSameLog(difference)) {
-    const log = await readLog();
-    missing = findMissingDocuments(operator.folder, log);
-    for (const document of missing)
-      await submitDocument(caller, document).catch((error: unknown) => {
-        if (!(error instanceof CallFailed) || error.reason === null) throw error;
-      });
-    sync.keepLog(missing.length === 0 ? log : await readLog());
+  const resubmission = new Resubmission(operator, caller);
+  try {
+    await resubmission.run();
+  } catch (error) {
+    if (!(error instanceof CallFailed)) throw error;
+    if (resubmission.hasBegun && error.code !== 'NOT_ADMITTED')
+      operator.warn(
+        `your resubmission is incomplete, and continues with your next command: ${error.message}`,
+      );
   }
-  sync.keepEntries(difference);
-  return missing.length > 0;
+  return resubmission.hasSentDecisions;
+}
+
+class Resubmission {
+  /** True once the node is known to lack something. */
+  hasBegun = false;
+  hasSentDecisions = false;
+  private readonly caller: Caller;
+  private readonly sync: FolderSync;
+  private readonly read: ReadRoute;
+
+  constructor(operator: OperatorFolder, caller: Caller) {
+    this.caller = caller;
+    this.sync = new FolderSync(operator, caller.card.genesis, caller.ids);
+    this.read = (path) => readFrom(caller.url, path, operator.identity, caller.card.id);
+  }
+
+  async run(): Promise<void> {
+    const { sync } = this;
+    const difference = await this.compare();
+    const hasDecisions = sync.hasSameLog(difference) || (await this.exchangeLogs());
+    const lacking = sync.keepEntries(difference);
+    if (lacking.length === 0 && !difference.isAwaited) return;
+    this.hasBegun = true;
+    const names = lacking.map((entry) => nameOfDocument(sync.ids, entry));
+    const check = await checkResubmission(this.caller, names);
+    const wanted = new Set(check.lacking);
+    const accepted = await this.sendEntries(lacking.filter((_, i) => wanted.has(names[i]!)));
+    if (accepted > 0 && check.rollback !== null)
+      sync.operator.note(`resubmitted ${counted(accepted, 'ledger entry', 'ledger entries')}`);
+    if (check.isAwaited && hasDecisions && this.mayVouch(check.rollback!)) {
+      await stateResubmitted(this.caller, check);
+      sync.operator.note(describeProgress(check.missing.length - 1, this.caller.card.cluster));
+    }
+  }
+
+  /** A restored node does not know an operator that was admitted after its backup, until it has that decision. */
+  private compare(): Promise<KeptDifference> {
+    const { caller, sync } = this;
+    return sync.compare(this.read).catch(async (error: unknown) => {
+      const isUnknown = error instanceof CallFailed && error.code === 'NOT_ADMITTED';
+      if (!isUnknown || sync.keptLog.length === 0 || !(await this.read('/v1/node'))['rollback']) throw error;
+      await resubmitDecisions(caller, sync.keptLog);
+      this.hasSentDecisions = true;
+      return sync.compare(this.read);
+    });
+  }
+
+  /** Returns false if the node has refused a kept decision. */
+  private async exchangeLogs(): Promise<boolean> {
+    const { caller, sync } = this;
+    const { folder, warn } = sync.operator;
+    let log = await this.readLog();
+    const missing = findMissingDocuments(folder, log);
+    if (missing.length > 0) {
+      this.hasBegun = true;
+      const errors = await resubmitDecisions(caller, missing);
+      this.hasSentDecisions = true;
+      log = await this.readLog();
+      const [refused] = findMissingDocuments(folder, log).filter(({ resolution }) => resolution === null);
+      // The decisions of a fork are not in force until it is settled, and the commands report it.
+      if (refused !== undefined && log.rivals.length === 0) {
+        const what = refused.decision === null ? 'the charter' : `decision ${refused.decision.entry.height}`;
+        const reason = errors.find((error) => error !== '') ?? 'it has another';
+        warn(`${caller.card.name} refuses ${what}, which your key folder has: ${reason}`);
+        return false;
+      }
+    }
+    sync.keepLog(log);
+    return true;
+  }
+
+  private async readLog(): Promise<DecisionLog> {
+    return new DecisionLog(await this.read('/v1/decisions'), this.sync.ids, this.caller.card.name);
+  }
+
+  /** Returns the number of entries that the node has accepted. */
+  private async sendEntries(entries: readonly LedgerDocument[]): Promise<number> {
+    const { caller, sync } = this;
+    const refusals = new Map<string, string>();
+    for (const stage of inResubmissionStages(entries)) {
+      const errors = await resubmitEntries(caller, stage);
+      const transient = errors.find((error) => TRANSIENT.includes(codeOf(error) ?? ''));
+      if (transient !== undefined) throw rejection(caller.card.name, transient);
+      for (const [i, entry] of stage.entries()) {
+        const name = nameOfDocument(sync.ids, entry);
+        if (errors[i] !== '') refusals.set(name, describeRefusal(name, entry, errors[i]!));
+      }
+    }
+    // A refused entry is sent again with each command, but reported once.
+    const reported = new Set(sync.state.refused);
+    const news = [...refusals].filter(([name]) => !reported.has(name)).slice(0, MAX_WARNINGS);
+    for (const [, text] of news) sync.operator.warn(text);
+    if (news.length > 0) sync.updateState({ refused: [...reported, ...news.map(([name]) => name)] });
+    return entries.length - refusals.size;
+  }
+
+  private mayVouch({ wallUs, state }: RollbackCard): boolean {
+    const { operator, state: kept } = this.sync;
+    if (wallUs > (kept.completeAfterWallUs ?? Infinity)) return true;
+    if (state !== 'open')
+      operator.warn(
+        `${operator.folder} may lack what you signed before the restore, so it does not count as resubmitted. Use the key folder in which you last worked. If there is none, ${ACKNOWLEDGE}`,
+      );
+    return false;
+  }
+}
+
+function describeRefusal(name: string, entry: LedgerDocument, reason: Reason): string {
+  const kind = entry.kind === 'reversal' ? `reversal of a ${entry.entryKind}` : entry.kind;
+  return `the cluster has lost the ${kind} ${name.slice(0, 8)}, and refuses it now: ${explain(reason)}`;
+}
+
+function describeProgress(missing: number, cluster: string): string {
+  const rest = missing === 0 ? '' : `; it still waits for ${counted(missing, 'other operator')}`;
+  return `${cluster} was restored, and now has everything in your key folder${rest}`;
 }

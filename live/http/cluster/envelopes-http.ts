@@ -6,6 +6,7 @@ import { GOVERNANCE_SUBMIT } from '../../../core/governance/governance.ts';
 import { Envelope } from '../../../core/kernel/envelope.ts';
 import { decodeEnvelope, Encoder, MAX_ENVELOPE_BYTES } from '../../../core/node/codec.ts';
 import { nameOfKind } from '../../../core/node/protocol.ts';
+import { LEDGER_RESUBMIT, RESUBMITTED } from '../../../core/rollback/messages.ts';
 import { RULE } from '../../../core/rulings/rulings.ts';
 import * as kinds from '../../../core/schema/kinds.ts';
 import { isPublisher } from '../../../core/trust/authority.ts';
@@ -24,6 +25,8 @@ import { sendDenied } from '../access/denied.ts';
 const CLIENT_KINDS: ReadonlySet<number> = new Set([
   GOVERNANCE_SUBMIT,
   LEDGER_SUBMIT,
+  LEDGER_RESUBMIT,
+  RESUBMITTED,
   POD_ERASE,
   REMITTANCE,
   RULE,

@@ -4,6 +4,8 @@ import { ledgerDocumentShape, type LedgerDocument } from '../../../core/economy/
 import { isKeptBy, personalNameIn } from '../../../core/economy/ledger/kept-entries.ts';
 import { CLUSTER } from '../../../core/governance/documents/documents.ts';
 import { sortedOpenDocuments } from '../../../core/governance/log/archive.ts';
+import { READY } from '../../../core/node/node-state.ts';
+import { rollbackStatusOf } from '../../../core/rollback/state.ts';
 import { JsonError, toJson } from '../../base/json-shape.ts';
 import {
   GROUP_COUNT,
@@ -19,8 +21,12 @@ import { shownDocumentsOf } from './cleared-names.ts';
 
 export function routeKeptEntries(app: Express, getLive: () => LiveNode): void {
   app.get('/v1/cluster/kept', (request, response) => {
+    const live = getLive();
+    // A node that is still loading would pass for one that has had no rollback.
+    if (live.driver.node.phase !== READY)
+      return sendError(response, 503, 'NOT_READY', 'the node is starting');
     try {
-      response.json(describeDifference(getLive(), request.query));
+      response.json(describeDifference(live, request.query));
     } catch (error) {
       if (!(error instanceof JsonError)) throw error;
       sendError(response, 400, 'BAD_REQUEST', error.message);
@@ -49,7 +55,15 @@ function describeDifference(live: LiveNode, query: Request['query']): KeptDiffer
       name,
       entry: toJson(ledgerDocumentShape, document, (peer) => ids.idOf(peer)),
     }));
-  return { logSum: sumOf(listLog(live)), groups, entries, cleared: cleared.filter(differs) };
+  const status = rollbackStatusOf(driver.node);
+  return {
+    rollback: status && { wallUs: status.wallUs, state: status.state },
+    isAwaited: status?.missing.includes(operator) ?? false,
+    logSum: sumOf(listLog(live)),
+    groups,
+    entries,
+    cleared: cleared.filter(differs),
+  };
 }
 
 function readSums(text: unknown): string[] {
