@@ -196,10 +196,10 @@ export function addGovernanceCommands(program: CliCommand): void {
   signed(
     'settle',
     'Resolve conflicting decisions',
-    'If the decision log has forked, each operator chooses the decision to keep.',
+    "If the decision log has forked, a quorum of each branch's operators chooses the decision to keep.",
   )
     .argument('<decision>', 'id prefix of the decision to keep, as `decisions` shows it')
-    .option('--change', 'sign this decision although you have already chosen another')
+    .option('--change', 'choose this decision although you or another operator chose the other')
     .option('--yes', 'do not ask for confirmation')
     .addOption(scopeOption())
     .examples('settle "$DECISION_ID"')

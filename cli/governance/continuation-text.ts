@@ -17,7 +17,7 @@ export function describeContinuation(log: DecisionLog, { height, before, appoint
     `Continue the decision log of ${log.name} after ${last} (${before.slice(0, 8)}):`,
     ...seats,
     'This decides no vote. The operators and the quorum stay the same.',
-    'Decisions on the lost machines may be missing. If one turns up within 30 days, every decision from here on is suspended until all operators have chosen between them.',
+    'Decisions on the lost machines may be missing. If one turns up within 30 days, every decision from here on is suspended until the operators have chosen between them.',
   ];
 }
 

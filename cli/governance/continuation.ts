@@ -1,5 +1,6 @@
 /** `watershed appoint --recover`: operators continue the log after their validators have lost their quorum (R8.2-12). */
 import { setTimeout as sleep } from 'node:timers/promises';
+import { fromContinuation } from '../../core/board/waiting.ts';
 import type { Decision, Entry } from '../../core/governance/documents/documents.ts';
 import { nameOf } from '../../core/governance/documents/hashes.ts';
 import { quorumOfChain, seatOf } from '../../core/governance/log/chain.ts';
@@ -13,9 +14,12 @@ import type { Peer } from '../../core/kernel/peers.ts';
 import { quoteForShell } from '../../formats/shell.ts';
 import { CallFailed, readCard, readFrom } from '../../live/client/caller.ts';
 import { findOperator } from '../../live/client/change-text.ts';
+import { clusterStateOf, cosign } from '../../live/client/cosigning.ts';
 import { DecisionLog } from '../../live/client/decision-log.ts';
+import { findUnknownDecisions } from '../../live/client/kept/kept-log.ts';
 import { listMembers } from '../../live/client/members.ts';
 import type { Operator } from '../../live/client/operator.ts';
+import { keyFolder } from '../connection/cluster-client.ts';
 import { confirm } from '../terminal/confirm.ts';
 import { escapeControls, printError, printLine } from '../terminal/lines.ts';
 import { CommandFailed, UsageError } from '../terminal/usage.ts';
@@ -25,6 +29,7 @@ import { describeContinuation, describeUnsigned } from './continuation-text.ts';
 import { describeLostQuorum, readLogs, warnIfStalled, type RunningNode } from './running-validators.ts';
 
 export interface RecoverOptions {
+  readonly key?: string;
   readonly recover?: boolean;
   readonly with?: readonly string[];
   readonly yes?: boolean;
@@ -45,9 +50,7 @@ export async function continueLog(
   node: string,
   options: RecoverOptions,
 ): Promise<void> {
-  if (seatOf(signer.chain, signer.peer) === undefined)
-    throw new CallFailed('only operators who can vote may sign this; ask the others to run the command');
-  const survey = await surveyCluster(context);
+  const survey = await surveyFor(context, signer, options);
   const { log, running } = survey;
   const own = await findSeat(survey, signer.peer, node);
   const named = [own, ...(await Promise.all((options.with ?? []).map((text) => readSeat(survey, text))))];
@@ -55,16 +58,60 @@ export async function continueLog(
 
   const waiting = findWaiting(survey, named);
   const entry = waiting?.entry ?? (await draftContinuation(survey, named));
-  if (waiting?.votes.some(({ operator }) => operator === signer.peer)) {
-    print([...describeContinuation(log, entry), 'You have already signed this.']);
-  } else {
-    if (
-      !(await confirm({ description: describeContinuation(log, entry), question: 'Sign', yes: options.yes }))
-    )
-      throw new CommandFailed('Nothing was signed.');
-    await signer.endorse(entry);
-  }
-  await reportOutcome(context, entry);
+  await sign(survey, signer, entry, options);
+}
+
+/** Signs a waiting continuation after the same checks as `continueLog`. */
+export async function signContinuation(
+  context: TrustContext,
+  signer: Operator,
+  entry: Entry,
+  options: RecoverOptions,
+): Promise<void> {
+  const survey = await surveyFor(context, signer, options);
+  const { log, running } = survey;
+  if (describeLostQuorum(log, running) === null) return reportUnneeded(log, entry.appointments);
+  const stopped = entry.appointments.find(({ validator }) => findRunning(survey, validator) === undefined);
+  if (stopped !== undefined)
+    throw new CallFailed(
+      `${log.callNode(stopped.validator)} is not running; start it, or draft another recovery with \`watershed appoint NODE --recover\``,
+    );
+  await sign(survey, signer, entry, options);
+}
+
+async function sign(survey: Survey, signer: Operator, entry: Entry, { yes }: RecoverOptions): Promise<void> {
+  const { log } = survey;
+  const name = nameOf(log.ids, 'entry', entry);
+  const votes = waitingContinuationsOf(log.archive!).find((one) => one.votes[0]!.entry === name)?.votes ?? [];
+  const description = describeContinuation(log, entry);
+  await cosign(fromContinuation(log.ids, { entry, votes }), {
+    state: clusterStateOf(log),
+    signer: signer.peer,
+    async confirm() {
+      if (!(await confirm({ description, question: 'Sign', yes })))
+        throw new CommandFailed('Nothing was signed.');
+    },
+    async deliver() {
+      if (votes.some(({ operator }) => operator === signer.peer))
+        print([...description, 'You have already signed this.']);
+      else await signer.endorse(entry);
+    },
+  });
+  await reportOutcome(survey, entry);
+}
+
+/** Surveys the cluster, and refuses a signer whose key folder has a decision that the nodes do not apply. */
+async function surveyFor(context: TrustContext, signer: Operator, options: RecoverOptions): Promise<Survey> {
+  if (seatOf(signer.chain, signer.peer) === undefined)
+    throw new CallFailed('only operators who can vote may sign this; ask the others to run the command');
+  const survey = await surveyCluster(context);
+  // Reading the log has resubmitted these decisions, so they are missing only if the nodes have refused them.
+  const [missing] = findUnknownDecisions(keyFolder(options, survey.log.genesis.cluster), survey.log);
+  if (missing === undefined) return survey;
+  const { height, proposal } = missing.entry;
+  throw new CallFailed(
+    `your key folder has decision ${height}${proposal ? `, “${proposal.title}”` : ''}, which the running nodes do not apply, and a recovery would undo it; start a node that has it, and run \`watershed settle\` if \`watershed decisions\` then shows a conflict`,
+  );
 }
 
 /** Waits until every live member answers with the same last entry, so that the continuation omits no reachable decision. */

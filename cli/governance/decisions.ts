@@ -8,14 +8,7 @@ import { LiveIds } from '../../live/base/identity.ts';
 import { fieldsOf, fromJson } from '../../live/base/json-shape.ts';
 import { DecisionLog, type DecidedStep } from '../../live/client/decision-log.ts';
 import { ClusterClient, type ClusterOptions } from '../connection/cluster-client.ts';
-import {
-  describeDecision,
-  describeEntry,
-  describeProposal,
-  describeConflicts,
-  formatTime,
-  councilVoterOf,
-} from './format.ts';
+import { describeDecision, describeEntry, describeProposal, formatTime, councilVoterOf } from './format.ts';
 import { printUnconfirmed } from './unconfirmed.ts';
 import { findDecision, findProposal } from './find-proposal.ts';
 import { printError, escapeControls, printLine } from '../terminal/lines.ts';
@@ -28,6 +21,8 @@ import { printJson, type JsonOption } from '../terminal/json.ts';
 import { decisionToJson, logToJson, openProposalToJson } from './log-json.ts';
 import { isContinuation, waitingContinuationsOf } from '../../core/governance/log/continuation.ts';
 import { describeContinuation, describeUnsigned } from './continuation-text.ts';
+import { readFork } from './conflicting-logs.ts';
+import { describeConflicts, describeContradiction } from './fork-text.ts';
 import { describeNextStep } from './settle.ts';
 import { warnOfLogDate } from './timing.ts';
 import { counted } from '../../formats/quantity-text.ts';
@@ -45,7 +40,8 @@ export async function showDecisions(which: string | undefined, options: Decision
   if (options.genesis !== undefined && options.verify === undefined)
     throw new UsageError('--genesis requires --verify');
   if (options.verify !== undefined) return verifyDecisions(options.verify, options);
-  const { log, json } = await new ClusterClient(options).read(new LiveIds([]));
+  const at = new ClusterClient(options);
+  const { url, log, json } = await at.read(new LiveIds([]));
   if (options.export !== undefined) {
     writeOutput(options.export, Buffer.from(`${JSON.stringify(ofCluster(json), null, 1)}\n`), options.force);
     printLine(
@@ -80,7 +76,9 @@ export async function showDecisions(which: string | undefined, options: Decision
     printLine('\nDecided (in order; an entry may have been added later than its date in the signed log)');
   for (const step of log.steps) printLine(`  ${describeDecision(log, step)}`);
   printUnconfirmed(log);
-  printFork(log);
+  const contradiction = describeContradiction(log);
+  if (contradiction !== null) printLine(`\n${contradiction}`);
+  printFork(await readFork({ at, url, log }), contradiction === null);
   for (const waiting of waitingContinuationsOf(log.archive)) {
     printLine('\nWaiting for signatures');
     for (const line of [...describeContinuation(log, waiting.entry), ...describeUnsigned(log, waiting)])
@@ -94,12 +92,13 @@ export async function showDecisions(which: string | undefined, options: Decision
   return 0;
 }
 
-function printFork(log: DecisionLog): void {
+function printFork(log: DecisionLog, isSuspended: boolean): void {
   if (log.rivals.length === 0) return;
   const cause = log.rivals.some(([, { entry }]) => isContinuation(entry))
-    ? 'operators continued the log without one of them. Neither is in force, nor is any later decision'
+    ? 'operators continued the log without one of them'
     : 'a validator signed both';
-  printLine(`\nThese decisions conflict, because ${cause}.`);
+  const effect = isSuspended ? ' Neither is in force, nor is any later decision.' : '';
+  printLine(`\nThese decisions conflict, because ${cause}.${effect}`);
   for (const line of describeConflicts(log)) printLine(`  ${line}`);
   printLine(describeNextStep(log));
 }
@@ -109,7 +108,15 @@ function ofCluster(json: Record<string, unknown>): unknown {
   return Object.fromEntries(
     Object.entries(json).filter(
       ([name]) =>
-        !['configured', 'inForce', 'divergences', 'isRecovering', 'council', 'peered'].includes(name),
+        ![
+          'configured',
+          'inForce',
+          'divergences',
+          'isRecovering',
+          'contradictedBy',
+          'council',
+          'peered',
+        ].includes(name),
     ),
   );
 }
@@ -183,7 +190,7 @@ function verifyDecisions(file: string, { genesis: genesisFile, json }: Decisions
   }
   for (const step of log.steps)
     printBlock([`${describeDecision(log, step)}: valid`, ...describeCounted(log, step)]);
-  printFork(log);
+  printFork(log, true);
   for (const { what, reason } of log.faults) printError(`${what} is invalid: ${reason}`);
   if (log.archive === null && log.faults.length === 0) printLine('The cluster has no charter yet.');
   if (log.faults.length > 0) return REFUSED;

@@ -18,7 +18,6 @@ import { nameOf } from '../../core/governance/documents/hashes.ts';
 import type { Track } from '../../core/governance/documents/tracks.ts';
 import { describeChange, describeDuration, formatNumber } from '../../live/client/change-text.ts';
 import type { DecidedStep, DecisionLog } from '../../live/client/decision-log.ts';
-import { descendantsOf } from '../../live/client/fork-branches.ts';
 import { formatTime } from '../../live/client/times.ts';
 import { SHARE_NAMES } from '../../viz/words/shares.ts';
 import { escapeControls } from '../terminal/lines.ts';
@@ -211,7 +210,7 @@ export function describeDecision(log: DecisionLog, { height, decision, before }:
   return `${height}  ${formatTime(dateOf(entry), log.wallUs)}  ${[outcome, ...notes].join('; ')}`;
 }
 
-function formatAppointments(log: DecisionLog, entry: Entry): string {
+export function formatAppointments(log: DecisionLog, entry: Entry): string {
   const parts = entry.appointments.map(
     ({ operator, validator }) =>
       `${log.callNode(validator)} is the validator for ${log.callOperator(operator)}`,
@@ -228,29 +227,10 @@ function describeDeclaration(log: DecisionLog, { proposal, count }: Entry): stri
   return `${count!.outcome === PASSED ? 'recorded' : 'refused'}  ${escapeControls(text)}`;
 }
 
-function describeOutcome({ proposal, count }: Entry): string {
+export function describeOutcome({ proposal, count }: Entry): string {
   const { yes, no, abstained, electorate, outcome } = count!;
   const abstentions = abstained > 0 ? `, ${abstained} abstained` : '';
   return `${OUTCOMES[outcome]}  ${escapeControls(proposal!.title)}  (${yes} yes, ${no} no${abstentions}, of ${electorate})`;
-}
-
-/** Describes conflicting entries at a fork in the log, which operators have chosen each, and the decisions after each. */
-export function describeConflicts(log: DecisionLog): string[] {
-  const chosen = [...log.archive!.open.values()].flatMap(({ resolution }) => resolution ?? []);
-  const describe = (entry: Entry): string =>
-    entry.proposal === null ? formatAppointments(log, entry) : describeOutcome(entry);
-  const branches = log.rivals.flatMap(([name, rival]) => {
-    const by = chosen.filter((one) => one.entry === name).map(({ operator }) => log.callOperator(operator));
-    const later = descendantsOf(log.ids, log.archive!.chain, rival, log.suspended);
-    return [
-      `${name.slice(0, 8)}  ${describe(rival.entry)}${by.length === 0 ? '' : `; chosen by ${escapeControls(by.join(', '))}`}`,
-      ...later.map(({ entry }) => `  then ${entry.height}  ${describe(entry)}`),
-    ];
-  });
-  return [
-    ...branches,
-    'A node stores later decisions only for the branch that it followed, so also ask a node of the other branch.',
-  ];
 }
 
 export function describeEntry(log: DecisionLog, { decision, before }: DecidedStep): string[] {

@@ -30,6 +30,7 @@ export function logToJson(log: DecisionLog): object {
     proposals: log.proposals.map(([id, proposal]) => openProposalToJson(log, id, proposal)),
     decisions: log.steps.map(({ decision }) => decisionToJson(log, decision)),
     conflicts: log.rivals.map(([, decision]) => decisionToJson(log, decision)),
+    contradictedBy: log.contradictedBy,
     rfcs: [...(log.archive?.chain.rfcs ?? [])].map(([name, { isInForce, ready }]) => ({
       name,
       isAdopted: isInForce,

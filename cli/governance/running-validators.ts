@@ -14,7 +14,10 @@ export interface RunningNode extends Member {
 }
 
 /** Asks these members for their logs, and returns those that answer. */
-export async function readLogs({ at }: TrustContext, members: readonly Member[]): Promise<RunningNode[]> {
+export async function readLogs(
+  { at }: Pick<TrustContext, 'at'>,
+  members: readonly Member[],
+): Promise<RunningNode[]> {
   const read = async (member: Member): Promise<RunningNode[]> => {
     try {
       return [{ ...member, answer: await readFrom(member.url, '/v1/decisions', at.reader) }];

@@ -1,15 +1,16 @@
 /** Writes and verifies the decision log in a report, and compares the logs of two reports. */
+import type { GovernanceDocument } from '../governance/documents/documents.ts';
 import { documentOf, documentsIn, openDocumentsOf, type Archive } from '../governance/log/archive.ts';
 import { mayContest } from '../governance/log/continuation.ts';
-import { hasDiscarded } from '../governance/log/decisions.ts';
+import { hasDiscarded, laterEntriesOf } from '../governance/log/decisions.ts';
 import {
+  addResolution,
   documentJson,
   readDocument,
   readOnlyContext,
   verifyLog,
   type VerifiedLog,
 } from '../governance/log/exported-log.ts';
-import { acceptDocument } from '../governance/log/intake.ts';
 import { fieldsOf, fromJson, JsonError } from '../kernel/json-shape.ts';
 import type { Pure } from '../kernel/peers.ts';
 import { genesisShape, type Genesis } from '../schema/admission-documents.ts';
@@ -25,12 +26,14 @@ export function writeLog(ids: Pure, founding: Genesis, archive: Archive): string
   const decided = documentsIn(archive, 0, 1 + archive.decisions.length);
   // Resolutions have their own field, because an invalid one is skipped, while an invalid document voids the whole log.
   const resolutions = openDocumentsOf(archive, 'resolution').map((resolution) => documentOf({ resolution }));
+  const discarded = laterEntriesOf(archive).map((decision) => documentOf({ decision }));
   return JSON.stringify({
     format: 1,
     genesis: jsonOf(genesisShape, founding, ids),
     names: {},
     documents: decided.map((one) => documentJson(one, ids)),
     ...(resolutions.length > 0 && { resolutions: resolutions.map((one) => documentJson(one, ids)) }),
+    ...(discarded.length > 0 && { discarded: discarded.map((one) => documentJson(one, ids)) }),
   });
 }
 
@@ -41,18 +44,15 @@ export function readLog(
 ): VerifiedLog | null {
   if (decisions === '') return { archive: null, faults: [], authority: record.genesis };
   try {
-    const { format, genesis, documents, resolutions = [] } = fieldsOf(JSON.parse(decisions), 'decisions');
+    const { format, genesis, ...lists } = fieldsOf(JSON.parse(decisions), 'decisions');
     const isSame =
       genesisHash(ids, fromJson(genesisShape, genesis, ids, 'genesis')) === genesisHash(ids, record.genesis);
-    if (format !== 1 || !isSame || !Array.isArray(documents) || !Array.isArray(resolutions)) return null;
-    const read = documents.map((one) => readDocument(one, ids, 'documents'));
-    const log = verifyLog(ids, record.genesis, read, wallUs);
-    for (const json of resolutions) {
-      const { resolution } = readDocument(json, ids, 'resolutions');
-      // An invalid resolution is skipped: its signer may have been an operator only on a discarded branch.
-      if (resolution !== null && log.archive !== null)
-        acceptDocument(readOnlyContext(ids, log.archive, wallUs), documentOf({ resolution }));
-    }
+    if (format !== 1 || !isSame) return null;
+    const { documents, resolutions = [], discarded = [] } = lists;
+    const later = readDocuments(discarded, ids).flatMap(({ decision }) => decision ?? []);
+    const log = verifyLog(ids, record.genesis, readDocuments(documents, ids), wallUs, false, later);
+    for (const resolution of readDocuments(resolutions, ids))
+      if (log.archive !== null) addResolution(readOnlyContext(ids, log.archive, wallUs), resolution);
     return log.faults.length === 0 ? log : null;
   } catch (error) {
     if (error instanceof JsonError || error instanceof SyntaxError) return null;
@@ -63,6 +63,11 @@ export function readLog(
 /** Returns true if a log has every entry of another. */
 export function containsLog(archive: Archive | null, other: Archive | null): boolean {
   return other === null || archive?.chain.names[other.chain.height] === other.chain.head;
+}
+
+function readDocuments(json: unknown, ids: Pure): GovernanceDocument[] {
+  if (!Array.isArray(json)) throw new JsonError('decisions: expected a list of documents');
+  return json.map((one) => readDocument(one, ids, 'decisions'));
 }
 
 /**
@@ -77,8 +82,8 @@ export function rankBranch(archive: Archive | null, known: Archive | null, { ids
     .slice(0, known.chain.height)
     .find(({ entry }) => archive.chain.names[entry.height] !== known.chain.names[entry.height]);
   if (rival === undefined) return 'unranked';
-  if (!mayContest(known.chain, rival.entry, wallUs)) return 'rewritten';
   const isChosen = hasDiscarded(readOnlyContext(ids, archive, wallUs), known);
+  if (!isChosen && !mayContest(known.chain, rival.entry, wallUs)) return 'rewritten';
   const isDiscarded = hasDiscarded(readOnlyContext(ids, known, wallUs), archive);
   if (isChosen === isDiscarded) return 'unranked';
   return isChosen ? 'chosen' : 'discarded';

@@ -132,7 +132,9 @@ export function onGovernanceSync(
   // If validators equivocated, the logs may have forked, so find the last common entry (R8.2-5).
   const { names } = archive.chain;
   const common = names.findLastIndex((name, height) => height < held.entries && theirs.has(name));
-  const first = common < 0 ? held.entries : common + 1;
+  let first = common < 0 ? held.entries : common + 1;
+  // During a fork, the peer may hold the next entries as suspended ones.
+  while (theirs.has(names[first])) first++;
   const entries = chain.slice(first, first + MAX_PER_MESSAGE).map(documentOf);
   sendDocuments(step, from, [...entries, ...lacks.sort(byDependence)].slice(0, MAX_PER_MESSAGE));
   const hasMore =
@@ -151,7 +153,9 @@ function contradicts(own: readonly string[], { entries, names, hasConflict }: Go
   );
 }
 
-/** Proposals go first, because other documents refer to them. */
+/** Proposals go first, because other documents refer to them. A fork's entries go last, each after its parent. */
 function byDependence(left: GovernanceDocument, right: GovernanceDocument): number {
-  return Number(left.proposal === null) - Number(right.proposal === null);
+  const placeOf = ({ proposal, decision }: GovernanceDocument): number =>
+    proposal === null ? (decision?.entry.height ?? 0) : -1;
+  return placeOf(left) - placeOf(right);
 }

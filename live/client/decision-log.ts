@@ -44,8 +44,8 @@ export class DecisionLog {
   readonly tariffs = new Map<string, { readonly tariff: Tariff; readonly fromWallUs: number | null }>();
   /** For a council's log, the partners of the supplying node's cluster. Null if the node did not list them. */
   readonly peered: readonly string[] | null;
-  /** The decisions beyond a fork that the node stores. They are unverified; see `descendantsOf`. */
-  readonly suspended: readonly Decision[];
+  /** The names of the nodes whose logs conflict with that of the supplying node. */
+  readonly contradictedBy: readonly string[];
   private readonly names: Readonly<Record<string, unknown>>;
 
   /** Throws JsonError if the JSON is not a decision log. */
@@ -59,6 +59,8 @@ export class DecisionLog {
       documents,
       endorsements,
       suspended,
+      discarded,
+      contradictedBy,
       tariffs,
       scope,
       peered,
@@ -80,9 +82,10 @@ export class DecisionLog {
         fromWallUs: typeof fromWallUs === 'number' ? fromWallUs : null,
       });
     }
-    this.suspended = (Array.isArray(suspended) ? suspended : []).flatMap(
-      (one, i) => readDocument(one, ids, `${what}: suspended[${i}]`).decision ?? [],
-    );
+    this.contradictedBy = Array.isArray(contradictedBy) ? contradictedBy.map(String) : [];
+    const later = [suspended, discarded]
+      .flatMap((some): unknown[] => (Array.isArray(some) ? some : []))
+      .flatMap((one, i) => readDocument(one, ids, `${what}: suspended[${i}]`).decision ?? []);
     const read = documents.map((one, i) => readDocument(one, ids, `${what}: documents[${i}]`));
     if (Array.isArray(endorsements))
       read.push(...endorsements.map((one, i) => readDocument(one, ids, `${what}: endorsements[${i}]`)));
@@ -90,7 +93,7 @@ export class DecisionLog {
       archive: this.archive,
       faults: this.faults,
       authority: this.authority,
-    } = verifyLog(ids, this.genesis, read, this.wallUs, this.isCouncil));
+    } = verifyLog(ids, this.genesis, read, this.wallUs, this.isCouncil, later));
     if (this.archive !== null) this.steps = this.stepsOf(this.archive);
   }
 
@@ -169,8 +172,19 @@ export class DecisionLog {
 
 /** Replaces the cluster's log in a node's answer with the one in its field `council`. */
 export function asCouncilLog(answer: Record<string, unknown>, council: unknown): Record<string, unknown> {
-  const { documents, suspended, names, peered } = fieldsOf(council, 'council');
-  return { ...answer, scope: 'council', documents, suspended, names, peered, endorsements: [], tariffs: [] };
+  const { documents, suspended, discarded, names, peered } = fieldsOf(council, 'council');
+  return {
+    ...answer,
+    scope: 'council',
+    documents,
+    suspended,
+    discarded,
+    names,
+    peered,
+    contradictedBy: [],
+    endorsements: [],
+    tariffs: [],
+  };
 }
 
 /** Returns all current and former operators, in order of admission. */

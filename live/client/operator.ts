@@ -3,7 +3,12 @@ import { documentOf } from '../../core/governance/log/archive.ts';
 import type { Chain } from '../../core/governance/log/chain.ts';
 import { findChangeError } from '../../core/governance/log/change-validation.ts';
 import type { Change } from '../../core/governance/documents/changes.ts';
-import type { Entry, GovernanceDocument, Proposal } from '../../core/governance/documents/documents.ts';
+import type {
+  Entry,
+  GovernanceDocument,
+  Proposal,
+  Resolution,
+} from '../../core/governance/documents/documents.ts';
 import { GOVERNANCE_SUBMIT, GOVERNANCE_SUBMITTED } from '../../core/governance/governance.ts';
 import { nameOf, type DocumentKind } from '../../core/governance/documents/hashes.ts';
 import { mayDecide, type Track } from '../../core/governance/documents/tracks.ts';
@@ -15,6 +20,7 @@ import { describeChange } from './change-text.ts';
 import type { DecisionLog } from './decision-log.ts';
 import { codeOf, explain } from '../../core/wording/reason.ts';
 import { endorse } from '../../core/governance/log/continuation.ts';
+import type { ResolutionTerms } from '../../core/governance/log/settlement.ts';
 
 export class Operator {
   readonly peer: Peer;
@@ -156,10 +162,13 @@ export class Operator {
     await this.submit({ endorsement: endorse(ids, entry, this.peer, (hash) => signHash(identity, hash)) });
   }
 
-  /** Chooses one of two conflicting entries. Returns false if the node already had this choice. */
-  async settle(entry: string): Promise<boolean> {
-    const terms = { chain: this.chain.id, height: this.chain.height + 1, entry, operator: this.peer };
-    return this.submit({ resolution: { ...terms, signature: this.sign('resolution', terms) } });
+  signChoice(terms: ResolutionTerms): Resolution {
+    return { ...terms, signature: this.sign('resolution', terms) };
+  }
+
+  /** Returns false if the node already had this choice. */
+  submitChoice(resolution: Resolution): Promise<boolean> {
+    return this.submit({ resolution });
   }
 
   /** Versions are timestamps, so a new document also supersedes earlier ones that this node has not received yet. */

@@ -33,10 +33,10 @@ export function* checkLog(view: LogView, folder: string): Generator<Problem> {
     );
   const others = view.members.filter(({ peer }) => conflicts.includes(peer));
   if (others.length > 0)
-    yield error(
+    return yield error(
       'governance',
       `The decision log of ${listNames(others)} contradicts this node's, so the nodes may apply different decisions.`,
-      `If the other log shows a fork, settle it. Otherwise remove the nodes with the wrong log, and add new ones. Compare \`watershed decisions\` with: watershed decisions --node ${shellWord(others[0].name)}`,
+      `If \`watershed decisions\` lists conflicting decisions, settle the fork. Otherwise remove the nodes with the wrong log, and add new ones. To see the other log, run: watershed decisions --node ${shellWord(others[0].name)}`,
     );
   const step = findQuorumStep(view, folder);
   if (step === null) return;
@@ -53,10 +53,13 @@ export function* checkLog(view: LogView, folder: string): Generator<Problem> {
 
 /** Returns null if the validators can count a vote now. */
 export function findQuorumStep(view: LogView, folder: string): RecoveryStep | null {
-  if (logHealthOf(view.node)!.fork !== null)
-    return { lost: [], advice: 'A removal needs a vote, so first settle the fork.' };
+  const { fork, conflicts } = logHealthOf(view.node)!;
   const { running, recovering, down } = sortValidators(view);
-  if (canCountVotes(view.archive.chain.electorate.length, running.length, recovering.length)) return null;
+  const canCount = canCountVotes(view.archive.chain.electorate.length, running.length, recovering.length);
+  if (fork === null && canCount) return null;
+  // The other side of a conflict may already have recovered the validators. Another recovery would add a third branch.
+  if (fork !== null || conflicts.length > 0)
+    return { lost: [], advice: 'A removal needs a vote, so first settle the fork.' };
   return { lost: idsOf(down), advice: adviseSignature(view) ?? adviseDraft(view, folder) };
 }
 

@@ -10,6 +10,7 @@ import {
   UNSEATED,
 } from '../invariants/governance/decision-logs.ts';
 import { reachableClusters } from './reachable-clusters.ts';
+import { missingReadDecisions } from './unmet-recoveries.ts';
 import type { Scope } from '../people/governance/scopes.ts';
 import type { Machine } from '../world/machine.ts';
 import type { World } from '../world/world.ts';
@@ -24,6 +25,8 @@ export function missingDecisions(world: World, members: readonly Machine[]): str
   return flatMap(world.scopes, (scope) => {
     if (world.nowUs < scope.governance.fromUs) return [];
     const own = members.filter((machine) => world.settlements.isFollowed(machine, scope, world.nowUs));
+    if (scope.governance.recoverUs !== undefined)
+      return [...missingInScope(world, scope, own), ...missingReadDecisions(world, scope, own)];
     if (scope.cluster !== null) return missingInScope(world, scope, own);
     // Joint decisions spread over peerings, so check each connected group of clusters separately.
     const clusters = [...new Set(own.map(({ spec }) => spec.cluster))];
@@ -65,12 +68,17 @@ function missingInScope(world: World, scope: Scope, own: readonly Machine[]): st
       (mayHaveForgotten(world, one) || !validators.includes(one.spec.name)),
   );
   if (isLost) return [];
-  // With too many faulty validators, the log may have forked permanently.
+  // With too many faulty validators, the log may have forked permanently, unless operators look after it.
   const isOther = (one: Machine): boolean => {
     const { head, height } = decisionsOf(one, scope)?.archive.chain ?? { head: '', height: -1 };
     return height >= 0 && decisionsOf(ahead!, scope)!.archive.chain.names[height] !== head;
   };
-  if (own.some(isOther) && world.faultModel.isExceeded(['decisions'], { by: cluster ?? scope.name }))
+  const isUnattended = scope.governance.recoverUs === undefined;
+  if (
+    isUnattended &&
+    own.some(isOther) &&
+    world.faultModel.isExceeded(['decisions'], { by: cluster ?? scope.name })
+  )
     return [];
   const isQuorum = ahead !== undefined && hasValidatorQuorum(world, scope, ahead, own);
   const agreedUs = cluster === null ? AGREED_REMOTE_US : AGREED_US;

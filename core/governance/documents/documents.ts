@@ -6,6 +6,7 @@ import {
   optional,
   peer,
   record,
+  sinceVersion,
   text,
   upTo,
   type Of,
@@ -202,7 +203,31 @@ export const endorsementTermsShape = record({ vote: voteTermsShape });
 const endorsementShape = record({ vote: voteShape, entry: entryShape });
 export type Endorsement = Readonly<Of<typeof endorsementShape>>;
 
-const resolutionTerms = { chain: documentId, height: integer, entry: documentId, operator: peer };
+export const MAX_HEADS = 16;
+const MAX_ATTEMPTS = 128;
+const heads = list(documentId, MAX_HEADS);
+/** An attempt to settle a fork: the entry to keep, a round, and each branch's last entry; see log/settlement.ts. */
+const attemptShape = record({ entry: documentId, round: integer, heads });
+export type Attempt = Readonly<Of<typeof attemptShape>>;
+
+const choiceShape = record({
+  /** Hash of the last entry before the fork. */
+  before: documentId,
+  round: integer,
+  heads,
+  /** False if the operator only promises to sign no earlier attempt for another branch. */
+  isSigned: flag,
+  /** The attempts for other branches that the operator has already signed. */
+  signedOthers: list(attemptShape, MAX_ATTEMPTS),
+});
+const resolutionTerms = {
+  chain: documentId,
+  height: integer,
+  entry: documentId,
+  operator: peer,
+  /** Without it, the resolution counts only if all voters from before the fork have signed such a one. */
+  choice: sinceVersion(2, choiceShape),
+};
 export const resolutionTermsShape = record(resolutionTerms);
 /** An operator's choice between two conflicting entries at one height (R8.2-5). */
 const resolutionShape = record({ ...resolutionTerms, signature });

@@ -111,15 +111,23 @@ export function completeContinuation(archive: Archive, { entry, vote }: Endorsem
   return findUnsigned(decision).length === 0 ? decision : null;
 }
 
-/**
- * Returns false for a continuation that may not contest the entries of `current`. Its signers must be a quorum both with
- * and without the operators on probation. Otherwise a founder could undo the admission of all others.
- */
+/** Returns false for a continuation that may not contest the entries of `current`. */
 export function mayContest(current: Chain, entry: Entry, wallUs: number): boolean {
-  if (!isContinuation(entry)) return true;
+  return !isContinuation(entry) || isCurrentQuorum(current, entry.appointments, wallUs);
+}
+
+/**
+ * Returns true if the signers are a quorum both with and without the operators on probation. Otherwise a founder could undo
+ * the admission of all others.
+ */
+export function isCurrentQuorum(
+  current: Chain,
+  signed: readonly { readonly operator: Peer }[],
+  wallUs: number,
+): boolean {
   const latestWallUs = Math.max(wallUs, current.wallUs);
   const rules = rulesAt(current, current.effects, latestWallUs);
-  const signers = new Set(entry.appointments.map(({ operator }) => operator));
+  const signers = new Set(signed.map(({ operator }) => operator));
   return [rules.seats, electorateOf(rules, latestWallUs)].every(
     (seats) => seats.filter(({ operator }) => signers.has(operator)).length >= quorumOf(seats.length),
   );

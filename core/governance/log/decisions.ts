@@ -1,4 +1,4 @@
-import type { Peer, Pure } from '../../kernel/peers.ts';
+import type { Pure } from '../../kernel/peers.ts';
 import { HOUR_US } from '../../kernel/time.ts';
 import {
   documentOf,
@@ -15,9 +15,10 @@ import { EXTENDED, type Decision, type Entry, type GovernanceDocument } from '..
 import { FORGED, acceptsComments, isPollTimely } from './validation.ts';
 import { findProposalError, isSignedByValidator, isValidDecision } from './entries.ts';
 import { nameOf } from '../documents/hashes.ts';
-import { findEquivocations } from '../consensus/vote-groups.ts';
 import { because, type Reason } from '../../wording/reason.ts';
-import { isContinuation, mayContest } from './continuation.ts';
+import { isCurrentQuorum, mayContest } from './continuation.ts';
+import { forkOf, type Fork } from './branches.ts';
+import { choicesIn, findSettled } from './settlement.ts';
 
 /** A conflicting entry that arrives after this long no longer changes the log (R8.2-5). */
 const CONTESTABLE_US = 30 * 24 * HOUR_US;
@@ -28,13 +29,13 @@ export function acceptDecision(keeper: ArchiveContext, name: string, decision: D
   const { chain, decisions } = archive;
   const { height } = decision.entry;
   if (chain.names[height] === name) return ALREADY_RECORDED;
-  if (height < 1 || height > chain.height + 1) return because('entries-missing');
+  if (height > chain.height + 1) return extendSuspended(keeper, name, decision);
+  if (height < 1) return because('entries-missing');
   // Anyone may submit old entries, so check the parent hash before the costly replay of the log.
   if (decision.entry.before !== chain.names[height - 1]) return FORGED;
   const held = decisions.at(height - 1);
-  if (held !== undefined && now.wallUs > dateOf(held.entry) + CONTESTABLE_US)
-    return because('entry-too-late');
-  if (held !== undefined && !mayContest(chain, decision.entry, now.wallUs))
+  if (held !== undefined && !isContestable(held.entry, now.wallUs)) return because('entry-too-late');
+  if (held !== undefined && !mayContest(chain, decision.entry, now.wallUs) && !isWanted(keeper, name))
     return because('signers-out-of-office');
   const before = height > chain.height ? chain : chainAt(pure, archive, height - 1);
   if (!isValidDecision(pure, before, decision)) return FORGED;
@@ -51,6 +52,32 @@ export function acceptDecision(keeper: ArchiveContext, name: string, decision: D
   storeDocument(keeper, name, documentOf({ decision }));
   appendKnownDecisions(keeper);
   if (held !== undefined) dropObsolete(keeper);
+  return null;
+}
+
+export function isContestable(entry: Entry, wallUs: number): boolean {
+  return wallUs <= dateOf(entry) + CONTESTABLE_US;
+}
+
+/** Returns true if a quorum of the current operators has chosen an entry, in a fork that this node has not seen. */
+function isWanted({ archive, now }: ArchiveContext, entry: string): boolean {
+  const choices = openDocumentsOf(archive, 'resolution').filter((one) => one.entry === entry);
+  return isCurrentQuorum(archive.chain, choices, now.wallUs);
+}
+
+/** Stores a later entry of a suspended branch. A settlement needs a quorum at the end of each branch. */
+function extendSuspended(keeper: ArchiveContext, name: string, decision: Decision): Reason | null {
+  const { pure, archive } = keeper;
+  const path: Decision[] = [];
+  for (let parent = decision.entry.before; parent !== archive.chain.head; parent = path[0].entry.before) {
+    const known = archive.open.get(parent)?.decision;
+    if (!known) return because('entries-missing');
+    path.unshift(known);
+  }
+  const before = path.reduce((made, one) => extendChain(pure, made, one), archive.chain);
+  if (!isValidDecision(pure, before, decision)) return FORGED;
+  storeDocument(keeper, name, documentOf({ decision }));
+  appendKnownDecisions(keeper);
   return null;
 }
 
@@ -156,19 +183,25 @@ export function appendKnownDecisions(keeper: ArchiveContext): void {
   }
 }
 
-/**
- * Returns the operators who must choose in a fork: all but proven equivocators. If every operator equivocated, e.g. a
- * sole operator that restored a backup, none is ignored.
- */
-export function resolversOf(before: Chain, rivals: readonly Decision[]): Peer[] {
-  // An operator whose continuation contradicts its lost validator has not signed twice, and keeps its say.
-  const byOperators = rivals.filter(({ entry }) => isContinuation(entry)).flatMap(({ votes }) => votes);
-  const byValidators = rivals.filter(({ entry }) => !isContinuation(entry)).flatMap(({ votes }) => votes);
-  const equivocators = new Set(
-    [byOperators, byValidators].flatMap(findEquivocations).map(([{ operator }]) => operator),
-  );
-  const others = before.electorate.filter(({ operator }) => !equivocators.has(operator));
-  return (others.length > 0 ? others : before.electorate).map(({ operator }) => operator);
+/** Describes the unsettled fork at the head of the log, or returns null if there is none. */
+export function openForkOf(pure: Pure, archive: Archive): Fork | null {
+  const rivals = rivalsOf(archive);
+  return rivals.length < 2 ? null : forkOf(pure, archive.chain, rivals, openDocumentsOf(archive, 'decision'));
+}
+
+/** Returns the stored entries beyond the first of a suspended or discarded branch, by height. */
+export function laterEntriesOf(archive: Archive): Decision[] {
+  return openDocumentsOf(archive, 'decision')
+    .filter(({ entry }) => !archive.chain.names.includes(entry.before))
+    .sort((left, right) => left.entry.height - right.entry.height);
+}
+
+/** Returns the documents that prove a log's settlements to the holder of a discarded branch. */
+export function settlementDocumentsIn(archive: Archive): GovernanceDocument[] {
+  return [
+    ...laterEntriesOf(archive).map((decision) => documentOf({ decision })),
+    ...openDocumentsOf(archive, 'resolution').map((resolution) => documentOf({ resolution })),
+  ];
 }
 
 /** Returns true if the two logs fork, and the resolutions in the keeper's archive choose its own branch. */
@@ -177,30 +210,23 @@ export function hasDiscarded(keeper: ArchiveContext, other: Archive): boolean {
   const common = other.chain.names.findIndex((name, height) => name !== archive.chain.names[height]) - 1;
   const own = archive.decisions[common];
   const rival = other.decisions[common];
-  return own !== undefined && findChosen(keeper, chainAt(pure, archive, common), [rival, own]) === own;
+  if (own === undefined || rival === undefined) return false;
+  return findChosen(keeper, chainAt(pure, archive, common), [rival, own], other.decisions) === own;
 }
 
-/**
- * Returns the first of the forked entries that all resolvers have signed.
- *
- * Safety: an operator changes its choice by signing a second entry, which withdraws nothing. A chosen entry therefore
- * stays chosen, in whatever order the signatures arrive. Two entries are chosen only if every resolver signs both, so
- * one operator who keeps its choice ensures agreement. Otherwise each node keeps the entry that it has appended, and
- * anti-entropy reports the conflict on both sides (../log-health.ts).
- */
+/** Returns the forked entry that the operators have chosen. `more` may hold later entries that the archive lacks. */
 function findChosen(
   { archive, pure }: ArchiveContext,
   before: Chain,
   rivals: readonly Decision[],
+  more: readonly Decision[] = [],
 ): Decision | undefined {
-  const resolvers = resolversOf(before, rivals);
   const resolutions = openDocumentsOf(archive, 'resolution').filter(
     ({ height }) => height === before.height + 1,
   );
-  return rivals.find(({ entry }) => {
-    const name = nameOf(pure, 'entry', entry);
-    const isChosenBy = (operator: Peer): boolean =>
-      resolutions.some((one) => one.operator === operator && one.entry === name);
-    return resolvers.every(isChosenBy);
-  });
+  if (resolutions.length === 0) return undefined;
+  const later = [...archive.decisions.slice(before.height), ...openDocumentsOf(archive, 'decision'), ...more];
+  const fork = forkOf(pure, before, rivals, later);
+  const settled = findSettled(fork, choicesIn(fork, resolutions));
+  return rivals.find(({ entry }) => nameOf(pure, 'entry', entry) === settled);
 }

@@ -19,7 +19,7 @@ import { findCharterError } from './chain.ts';
 import { explain, because } from '../../wording/reason.ts';
 import { isOfCluster } from '../rules/scopes.ts';
 import { nameOf } from '../documents/hashes.ts';
-import { isValidDecision } from './entries.ts';
+import { isSignedByOperator, isValidDecision } from './entries.ts';
 
 /** An invalid document and the reason. */
 export interface LogError {
@@ -43,6 +43,8 @@ export function verifyLog(
   wallUs: number,
   /** Anyone can sign a council's charter, so such a log must never pass for the cluster's own. */
   isCouncil = false,
+  /** The entries beyond the first of a suspended or discarded branch; see `laterEntriesOf`. */
+  later: readonly Decision[] = [],
 ): VerifiedLog {
   const charter = documents.find((one) => one.charter !== null)?.charter;
   const isOther = charter && isOfCluster(charter) === isCouncil;
@@ -71,10 +73,32 @@ export function verifyLog(
     if (isFork) storeDocument(keeper, nameOf(pure, 'entry', decision.entry), documentOf({ decision }));
     else accept(documentOf({ decision }));
   }
+  addLaterEntries(keeper, later);
   for (const document of others) if (document.proposal !== null) accept(document);
-  for (const document of others) if (document.proposal === null) accept(document);
+  for (const document of others)
+    if (document.proposal === null && !addResolution(keeper, document)) accept(document);
   const { terms, removedNodes } = findActiveEffects(archive.chain, wallUs);
   return { archive, faults: errors, authority: withOperatorTerms(genesis, terms, removedNodes) };
+}
+
+/** Stores entries that do not follow any entry of the log. They are verified whenever their branch is followed. */
+export function addLaterEntries(keeper: ArchiveContext, later: readonly Decision[]): void {
+  for (const decision of later)
+    if (!keeper.archive.chain.names.includes(decision.entry.before))
+      storeDocument(keeper, nameOf(keeper.pure, 'entry', decision.entry), documentOf({ decision }));
+}
+
+/**
+ * Stores a resolution with a valid signature, and returns false for any other document. Its signer may have been an operator
+ * only in a discarded branch, so that is checked when the signatures are counted.
+ */
+export function addResolution(keeper: ArchiveContext, document: GovernanceDocument): boolean {
+  const { pure, archive } = keeper;
+  const { resolution } = document;
+  if (resolution?.chain !== archive.chain.id || !isSignedByOperator(pure, 'resolution', resolution))
+    return false;
+  storeDocument(keeper, nameOf(pure, 'resolution', resolution), document);
+  return true;
 }
 
 /** Returns a context that changes the archive in memory and stores nothing. */

@@ -20,8 +20,8 @@ const MAX_OFFERS = 16;
 const MAX_VOTES = 128;
 /** Comments kept per operator, across all proposals. The newest are kept. */
 const MAX_COMMENTS = 32;
-/** Entries of one fork that an operator may sign. See `findChosen` for why several are safe. */
-const MAX_RESOLUTIONS = 8;
+/** Choices kept per operator in one fork. The latest rounds are kept, and a change of mind takes about two choices. */
+const MAX_RESOLUTIONS = 64;
 
 /** Validates and stores a document from any source. Returns null, an error, or KNOWN for a duplicate. */
 export function acceptDocument(keeper: ArchiveContext, document: GovernanceDocument): Reason | null {
@@ -100,7 +100,11 @@ function findGroup(document: GovernanceDocument): QuotaGroup {
   if (offer !== null) return quotaGroup(`offer ${offer.operator}`, MAX_OFFERS, -offer.round);
   if (vote !== null) return quotaGroup(`vote ${vote.operator}`, MAX_VOTES, -vote.round);
   if (resolution !== null)
-    return quotaGroup(`resolution ${resolution.operator} ${resolution.height}`, MAX_RESOLUTIONS);
+    return quotaGroup(
+      `resolution ${resolution.operator} ${resolution.height} ${resolution.choice === null}`,
+      MAX_RESOLUTIONS,
+      -(resolution.choice?.round ?? 0),
+    );
   if (comment !== null) return quotaGroup(`comment ${comment.operator}`, MAX_COMMENTS, -comment.wallUs);
   if (position !== null)
     return quotaGroup(`position ${position.operator} ${position.isQuestion}`, 1, 0, position.version);

@@ -60,7 +60,7 @@ export function findDocumentError(
   }
   if (resolution !== null) {
     if (resolution.height > chain.height + 1) return because('entries-missing');
-    return hasBeenOperator(chain, resolution) && isSignedByOperator(pure, 'resolution', resolution)
+    return hasBeenOperator(archive, resolution) && isSignedByOperator(pure, 'resolution', resolution)
       ? null
       : FORGED;
   }
@@ -94,11 +94,16 @@ function isByVoter({ electorate }: Chain, { operator }: { readonly operator: Pee
   return electorate.some((seat) => seat.operator === operator);
 }
 
-/** Includes former operators, because a resolution may concern an old entry. */
-function hasBeenOperator({ charter, effects }: Chain, { operator }: { readonly operator: Peer }): boolean {
+/** Includes former operators, because a resolution may concern an old entry, and those whom a suspended entry admits. */
+function hasBeenOperator(archive: Archive, { operator }: { readonly operator: Peer }): boolean {
+  const { charter, effects } = archive.chain;
+  const changes = [
+    ...effects.map(({ change }) => change),
+    ...openDocumentsOf(archive, 'decision').flatMap(({ entry }) => entry.proposal?.changes ?? []),
+  ];
   return (
     charter.validators.some((seat) => seat.operator === operator) ||
-    effects.some(({ change }) => change.subject === operator && change.validator !== null)
+    changes.some(({ subject, validator }) => subject === operator && validator !== null)
   );
 }
 

@@ -11,8 +11,8 @@ import type { LiveNode } from '../../node/live-node.ts';
 import { documentJson, verifiableDocumentsIn } from '../../../core/governance/log/exported-log.ts';
 import { findJoinedCouncil } from '../../../core/governance/councils/following.ts';
 import { peeredClustersOf } from '../../node/peered-clusters.ts';
-import { documentOf, openDocumentsOf, type Archive } from '../../../core/governance/log/archive.ts';
-import { rivalsOf } from '../../../core/governance/log/decisions.ts';
+import { documentOf, type Archive } from '../../../core/governance/log/archive.ts';
+import { laterEntriesOf, rivalsOf } from '../../../core/governance/log/decisions.ts';
 import { logHealthOf } from '../../../core/governance/log-health.ts';
 
 /** The response, which is also the export format. Peers are ids, and documents omit their null fields. */
@@ -30,6 +30,8 @@ interface DecisionsResponse {
   readonly endorsements: readonly unknown[];
   /** During a fork, the stored decisions beyond the conflicting ones. */
   readonly suspended?: readonly unknown[];
+  /** After a fork, the later decisions of the discarded branch. They are needed to verify the settlement. */
+  readonly discarded?: readonly unknown[];
   /** All tariffs, since proposals name them only by hash. `fromWallUs` is null unless the tariff has been adopted. */
   readonly tariffs: readonly { readonly tariff: unknown; readonly fromWallUs: number | null }[];
 }
@@ -42,9 +44,11 @@ interface SettingsResponse {
   readonly divergences: readonly Divergence[];
   /** True for a validator that cannot vote until the others have answered. */
   readonly isRecovering: boolean;
+  /** The names of the live members whose logs conflict with this one. */
+  readonly contradictedBy: readonly string[];
 }
 
-interface CouncilResponse extends Pick<DecisionsResponse, 'documents' | 'names' | 'suspended'> {
+interface CouncilResponse extends Pick<DecisionsResponse, 'documents' | 'names' | 'suspended' | 'discarded'> {
   /** The clusters with which this cluster has a peering. */
   readonly peered?: readonly string[];
 }
@@ -66,6 +70,8 @@ export function describeDecisions(live: LiveNode): DecisionsResponse & SettingsR
   const held = governance?.scopes.get(CLUSTER);
   const documents = held === undefined ? [] : verifiableDocumentsIn(held.archive);
   const own = config.roster.filter(({ cluster }) => cluster === manifest.cluster);
+  const health = logHealthOf(node);
+  const nameOf = (peer: number): string => live.names.get(idOf(peer)) ?? idOf(peer);
   return {
     format: 1,
     node: config.name,
@@ -77,12 +83,13 @@ export function describeDecisions(live: LiveNode): DecisionsResponse & SettingsR
     ]),
     documents: documents.filter((one) => one.endorsement === null).map((one) => documentJson(one, ids)),
     endorsements: documents.filter((one) => one.endorsement !== null).map((one) => documentJson(one, ids)),
-    ...describeSuspended(live, held?.archive),
+    ...describeLaterEntries(live, held?.archive),
     tariffs: listTariffs(live),
     configured: node.given.parameters,
     inForce: node.config.parameters,
     divergences: governance === null ? [] : findDivergences(governance, genesis.region),
-    isRecovering: logHealthOf(node)?.isRecovering ?? false,
+    isRecovering: health?.isRecovering ?? false,
+    contradictedBy: health?.conflicts.map(nameOf) ?? [],
   };
 }
 
@@ -98,20 +105,19 @@ function describeCouncil(live: LiveNode): CouncilResponse | null {
   return {
     documents: verifiableDocumentsIn(archive).map((document) => documentJson(document, ids)),
     names: Object.fromEntries([...names].filter(([id]) => validators.has(id))),
-    ...describeSuspended(live, archive),
+    ...describeLaterEntries(live, archive),
     peered: peeredClustersOf(live),
   };
 }
 
-function describeSuspended(
+function describeLaterEntries(
   { ids }: LiveNode,
   archive: Archive | undefined,
-): Pick<DecisionsResponse, 'suspended'> {
-  if (archive === undefined || rivalsOf(archive).length < 2) return {};
-  const later = openDocumentsOf(archive, 'decision').filter(
-    ({ entry }) => entry.height > archive.chain.height + 1,
-  );
-  return { suspended: later.map((decision) => documentJson(documentOf({ decision }), ids)) };
+): Pick<DecisionsResponse, 'suspended' | 'discarded'> {
+  if (archive === undefined) return {};
+  const later = laterEntriesOf(archive).map((decision) => documentJson(documentOf({ decision }), ids));
+  if (rivalsOf(archive).length > 1) return { suspended: later };
+  return later.length === 0 ? {} : { discarded: later };
 }
 
 function listTariffs({ ids, driver: { node } }: LiveNode): DecisionsResponse['tariffs'] {

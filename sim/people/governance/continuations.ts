@@ -1,10 +1,10 @@
 /** What a simulated operator signs after the validators have lost their quorum, as with `appoint --recover` (R8.2-12). */
 import { canCountVotes } from '../../../core/governance/consensus/quorum.ts';
-import { entryShape, type Endorsement, type Entry } from '../../../core/governance/documents/documents.ts';
+import type { Endorsement, Entry } from '../../../core/governance/documents/documents.ts';
 import { logHealthOf } from '../../../core/governance/log-health.ts';
 import { findOtherSeat } from '../../../core/governance/log/appointments.ts';
 import { quorumOfChain, type Chain } from '../../../core/governance/log/chain.ts';
-import { makeContinuation, mayContest, type NewSeat } from '../../../core/governance/log/continuation.ts';
+import { makeContinuation, type NewSeat } from '../../../core/governance/log/continuation.ts';
 import { clusterArchiveOf } from '../../../core/governance/state.ts';
 import type { Peer } from '../../../core/kernel/peers.ts';
 import { isLiveState, LEFT } from '../../../core/membership/member.ts';
@@ -12,9 +12,6 @@ import { memberStateOf } from '../../../core/membership/members.ts';
 import { ownPeerOf } from '../../invariants/support/node-conditions.ts';
 import type { Machine } from '../../world/machine.ts';
 import type { World } from '../../world/world.ts';
-import { nameOf } from '../../../core/governance/documents/hashes.ts';
-import { rivalsOf } from '../../../core/governance/log/decisions.ts';
-import { readDocument, writeDocument } from '../../../core/kernel/document-codec.ts';
 
 /** Returns the members that an operator reaches through one node. In a network partition, the other side seems lost. */
 export function reachedThrough(world: World, gateway: Machine): Machine[] {
@@ -71,23 +68,4 @@ function chooseSeats(chain: Chain, reached: readonly Machine[]): NewSeat[] {
       if (node !== undefined) seats.push({ operator, validator: node.peer, boot: node.bootCount });
     }
   return seats.slice(0, quorumOfChain(chain));
-}
-
-/** Returns an entry of the fork at `source` that some node will not give up. Choosing another would strand that node. */
-export function findUncontestable({ machines }: World, source: Machine, wallUs: number): string | undefined {
-  const { pure } = source.node;
-  const archive = clusterArchiveOf(source.node);
-  const rivals = archive === null ? [] : rivalsOf(archive).map(({ entry }) => entry);
-  for (const { node } of machines.filter(({ cluster }) => cluster === source.cluster)) {
-    const chain = clusterArchiveOf(node)?.chain;
-    const inPeersOf = (entry: Entry): Entry =>
-      readDocument(node.pure, entryShape, writeDocument(pure, entryShape, entry))!;
-    const held = rivals.find((entry) => chain?.names.includes(nameOf(pure, 'entry', entry)));
-    if (
-      held !== undefined &&
-      rivals.some((entry) => entry !== held && !mayContest(chain!, inPeersOf(entry), wallUs))
-    )
-      return nameOf(pure, 'entry', held);
-  }
-  return undefined;
 }

@@ -1,13 +1,14 @@
 import { nameOfDocument, type Archive } from '../../../core/governance/log/archive.ts';
 import { isCounted, type Chain } from '../../../core/governance/log/chain.ts';
-import { rivalsOf } from '../../../core/governance/log/decisions.ts';
+import type { Fork } from '../../../core/governance/log/branches.ts';
+import { openForkOf } from '../../../core/governance/log/decisions.ts';
 import { verifyLog } from '../../../core/governance/log/exported-log.ts';
 import type {
   Endorsement,
   GovernanceDocument,
   Proposal,
+  Resolution,
 } from '../../../core/governance/documents/documents.ts';
-import { nameOf } from '../../../core/governance/documents/hashes.ts';
 import type { Page } from '../../../core/governance/catch-up.ts';
 import { isOfCluster } from '../../../core/governance/rules/scopes.ts';
 import type { Pure } from '../../../core/kernel/peers.ts';
@@ -21,14 +22,17 @@ class PendingDocuments {
   readonly names = new Set<string>();
   readonly proposals = new Map<string, Proposal>();
   readonly endorsements: Endorsement[] = [];
-  /** The hashes of two conflicting log entries, between which operators must choose. */
-  fork: { readonly height: number; readonly rivals: readonly string[] } | null = null;
+  readonly resolutions: Resolution[] = [];
+  /** The conflicting branches, between which operators must choose. */
+  fork: Fork | null = null;
 }
 
 /** An operator's copy of a decision log, which is read whole and verified, as by `watershed decisions`. */
 export class DecisionReader {
   /** Null until a node has returned the charter. */
   chain: Chain | null = null;
+  /** The decisions of the last complete read. Operators share it, so it must not be changed. */
+  archive: Archive | null = null;
   /** The undecided documents as of the last complete read. */
   open = new PendingDocuments();
   /** The hash of the latest entry for each proposal title. */
@@ -61,15 +65,16 @@ export class DecisionReader {
       else this.open.names.add(name);
       if (document.proposal !== null) this.open.proposals.set(name, document.proposal);
       if (document.endorsement !== null) this.open.endorsements.push(document.endorsement);
+      if (document.resolution !== null) this.open.resolutions.push(document.resolution);
     }
     const archive = this.verify(decided, wallUs);
+    this.archive = archive;
     this.chain = archive?.chain ?? null;
     if (archive === null) return;
     const { chain, decisions } = archive;
     for (const { entry } of decisions)
       this.entries.set(entry.proposal?.title ?? '', chain.names[entry.height]);
-    const rivals = rivalsOf(archive).map(({ entry }) => nameOf(pure, 'entry', entry));
-    if (rivals.length > 1) this.open.fork = { height: chain.height + 1, rivals };
+    this.open.fork = openForkOf(pure, archive);
   }
 
   private verify(decided: ReadonlyMap<string, GovernanceDocument>, wallUs: number): Archive | null {
@@ -78,7 +83,8 @@ export class DecisionReader {
     if (!verified.has(key)) {
       const documents = endAtFork([...decided.values()]);
       const isCouncil = documents.some(({ charter }) => charter !== null && !isOfCluster(charter));
-      verified.set(key, verifyLog(pure, genesis, documents, wallUs, isCouncil).archive);
+      const later = [...decided.values()].flatMap(({ decision }) => decision ?? []);
+      verified.set(key, verifyLog(pure, genesis, documents, wallUs, isCouncil, later).archive);
     }
     return verified.get(key)!;
   }

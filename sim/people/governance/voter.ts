@@ -25,7 +25,11 @@ import { findSeatChanges } from './council-seats.ts';
 import type { VotingBody, Voters } from './voters.ts';
 import { awaitedMembersOf, lacksWitness } from '../../../core/governance/sole-validator.ts';
 import type { Machine } from '../../world/machine.ts';
-import { chooseContinuation, findUncontestable, hasLostQuorum, reachedThrough } from './continuations.ts';
+import { chooseContinuation, hasLostQuorum, reachedThrough } from './continuations.ts';
+import { drawBranch, findAgreedBranch } from './fork-choices.ts';
+import { KeptLog } from './kept-log.ts';
+import type { Fork } from '../../../core/governance/log/branches.ts';
+import { choicesIn, nextChoices } from '../../../core/governance/log/settlement.ts';
 
 /** The number of polls after which an operator ends a sole validator's wait for absent members. */
 const PATIENCE_POLLS = 2;
@@ -51,10 +55,13 @@ export class Voter {
   readonly peer: Peer;
   readonly operator: Peer;
   readonly read: DecisionReader;
+  /** The entry hashes of every log that the operator's commands have stored, by its head. Only checks read them. */
+  readonly knownLogs = new Map<string, readonly string[]>();
   readonly messenger: Messenger;
   readonly deciding: VotingBody;
   private readonly voters: Voters;
   private readonly opinions: Opinions;
+  private readonly kept: KeptLog;
   /** The proposals already considered, by hash. */
   private readonly considered = new Map<string, { readonly atUs: number; readonly takesPart: boolean }>();
   private wakeUs = Infinity;
@@ -89,6 +96,7 @@ export class Voter {
     const { identities, machines, operators } = voters.world;
     const genesis = operators.genesisOf(machines.find(({ cluster }) => cluster === who.cluster)!);
     this.read = new DecisionReader(identities, genesis, voters.verifiedLogs);
+    this.kept = new KeptLog(identities);
     const firstUs = fromUs + this.draw(lookUs, FIRST_LOOK, 0);
     // The random first poll staggers the operators.
     this.messenger = new Messenger(this.read, scope.charter?.name ?? null, firstUs, lookUs);
@@ -138,10 +146,13 @@ export class Voter {
     this.hasSeenLog = true;
     this.maintainValidator();
     this.endValidatorWait();
-    if (open.fork !== null) this.choose(source, open.fork.height, open.fork.rivals);
+    for (const resolution of open.resolutions) this.kept.addResolution(resolution);
+    this.kept.followSettlements(this.read.archive!, WALL_EPOCH_US + this.voters.world.nowUs);
+    if (open.fork !== null) this.choose(open.fork);
+    this.resubmit();
     this.takeSeats();
-    if (seatOf(chain, this.operator) === undefined) return;
     this.continueLog(source);
+    if (seatOf(chain, this.operator) === undefined) return;
     this.delegate();
     for (const [name, proposal] of open.proposals) this.consider(name, proposal);
   }
@@ -183,6 +194,7 @@ export class Voter {
     this.considered.set(name, { atUs: known?.atUs ?? nowUs, takesPart });
     if (known === undefined && this.opinions.comments(this.number, meant)) this.comment(name);
     if (!takesPart) return;
+    this.keepLog();
     const opensUs = Math.max(nowUs, opensWallUs - WALL_EPOCH_US);
     // Validators leave time to vote in an extended voting period, however late the extension is announced.
     const leastUs = isExtended ? nowUs + Math.floor(track.extensionUs / 4) : 0;
@@ -301,14 +313,16 @@ export class Voter {
     const { fork, endorsements } = this.read.open;
     // The other side of a conflict may have a fork to settle.
     if (this.voters.readStatus(source)?.conflicts.length) return this.messenger.turnToNext(nowUs);
+    if (seatOf(chain, this.operator) === undefined) return;
     const reached = reachedThrough(world, source);
     if (!reached.includes(source)) return this.messenger.turnToNext(nowUs);
     const isStalled = fork === null && hasLostQuorum(chain, reached);
     this.stalledSinceUs = isStalled ? Math.min(this.stalledSinceUs, nowUs) : Infinity;
-    if (nowUs < this.stalledSinceUs + recoverUs) return;
+    if (nowUs < this.stalledSinceUs + recoverUs || !this.kept.isIn(this.read.archive!)) return;
     const entry = chooseContinuation(chain, this.operator, { reached, endorsements }, WALL_EPOCH_US + nowUs);
     // Another node may reach enough members.
     if (entry === null) return this.messenger.turnToNext(nowUs);
+    this.keepLog();
     const endorsement = signEndorsement(world.identities, entry, this.operator);
     if (this.messenger.isMissing(endorsement)) this.messenger.bring(endorsement, nowUs, nowUs + lookUs);
   }
@@ -330,22 +344,36 @@ export class Voter {
     this.messenger.bring(signAppointment(identities, terms), nowUs, Infinity);
   }
 
-  /** Resolves a fork. All operators choose the entry with the smaller hash, unless a continuation gives them reason not to. */
-  private choose(source: Machine, height: number, rivals: readonly string[]): void {
-    const { world } = this.voters;
-    const { identities, nowUs } = world;
-    const { kept, scope } = this.deciding;
-    let [entry] = [...rivals].sort((left, right) => (left < right ? -1 : 1));
-    if (scope.governance.recoverUs !== undefined) {
-      entry =
-        rivals.find((one) => kept.has(one)) ??
-        findUncontestable(world, source, WALL_EPOCH_US + nowUs) ??
-        entry;
-      kept.add(entry);
+  /** Stores the last read in the key folder. Only a command does so, so an operator may not have the latest decisions. */
+  private keepLog(): void {
+    const { head, names } = this.read.chain!;
+    if (this.kept.isIn(this.read.archive!)) this.knownLogs.set(head, names);
+    this.kept.extend(this.read.archive!);
+  }
+
+  /** Sends the node the choices that it lacks. Operators who recover validators also send the decisions that they know. */
+  private resubmit(): void {
+    const { nowUs } = this.voters.world;
+    const { recoverUs, lookUs } = this.deciding.scope.governance;
+    for (const paper of this.kept.findMissing(this.read.archive!, this.read.open.names)) {
+      const isSent = paper.document.resolution !== null || recoverUs !== undefined;
+      if (isSent && this.messenger.isMissing(paper)) this.messenger.bring(paper, nowUs, nowUs + lookUs);
     }
-    const terms = { chain: this.read.chain!.id, height, entry, operator: this.operator };
-    const resolution = signResolution(identities, terms);
-    // A node may lose the resolution with its disk, before it has passed it on.
-    if (this.messenger.isMissing(resolution)) this.messenger.bring(resolution, nowUs, Infinity);
+  }
+
+  /** Takes the next step towards settling a fork. */
+  private choose(fork: Fork): void {
+    const { identities, roots } = this.voters.world;
+    const { chosen, scope } = this.deciding;
+    const choices = choicesIn(fork, [...this.kept.resolutions.values()]);
+    const entry =
+      scope.governance.recoverUs === undefined
+        ? findAgreedBranch(fork, choices)
+        : drawBranch(roots.users, fork, choices, this.operator);
+    if (entry === null) return;
+    for (const terms of nextChoices(fork, choices, this.operator, entry)) {
+      this.kept.addResolution(signResolution(identities, terms).document.resolution!);
+      if (terms.choice!.isSigned) chosen.add(entry);
+    }
   }
 }

@@ -37,8 +37,8 @@ export interface VotingBody {
   readonly opinions: Opinions;
   /** Null until the operators have signed the charter. */
   charter: SignedDocument | null;
-  /** The entries that a cluster's operators have agreed to keep in forks. */
-  readonly kept: Set<string>;
+  /** The entries for which operators have signed in forks. */
+  readonly chosen: Set<string>;
 }
 
 /** All simulated voters: one per operator and voting body. Their documents are signed, so the sender's identity does not matter. */
@@ -57,7 +57,7 @@ export class Voters implements Population {
     this.deciding = world.scopes.map((scope) => ({
       scope,
       charter: scope.charter,
-      kept: new Set<string>(),
+      chosen: new Set<string>(),
       opinions: new Opinions(world.roots.users, scope, world),
     }));
     this.list = this.deciding.flatMap((deciding) => this.createVoters(deciding));

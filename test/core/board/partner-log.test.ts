@@ -81,7 +81,7 @@ describe('a partner cluster', () => {
       return partner;
     };
     const settle = (): void => {
-      cluster.settle(1, 1, kept);
+      cluster.settle(1, kept);
       cluster.advance(60);
     };
 

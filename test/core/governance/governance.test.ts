@@ -43,9 +43,9 @@ function makeRival(
   return { entry, votes };
 }
 
-/** Submits an operator's choice between two conflicting first entries. */
+/** Submits a resolution in the stored form, which all operators must sign, for one of two conflicting first entries. */
 function choose(assembly: Assembly, operator: number, entry: string): string {
-  const terms = { chain: assembly.stateOf('n1').archive.chain.id, height: 1, entry, operator };
+  const terms = { chain: assembly.stateOf('n1').archive.chain.id, height: 1, entry, operator, choice: null };
   const name = nameOf(assembly.rig.cast, 'resolution', terms);
   return assembly.bring({ resolution: { ...terms, signature: assembly.sign(operator, name) } });
 }

@@ -300,7 +300,8 @@ describe('governance in a live cluster', function () {
         [`${chosen} --key ~/lena --yes`, 1, /Nothing was signed, because operator 3 chose/],
         [`${chosen} --key 3`, 1, /you chose.*--change/],
         [`${chosen} --key 3 --change`, 0, /not settled yet/],
-        [`${chosen} --key ~/lena`, 0, /The fork is settled/],
+        [`${chosen} --key ~/lena`, 0, /not settled yet.*operator 3 \(again\) must run/],
+        [`${chosen} --key 3`, 0, /The fork is settled/],
       ];
       for (const [line, code, answer] of steps) {
         expect(await type('decisions 7'), 'the decision is not in force yet').to.equal(64);

@@ -1,3 +1,4 @@
+import { cpSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect } from 'chai';
 import { CURRENT } from '../../compat/release.ts';
@@ -12,9 +13,9 @@ describe('R8.2-12: `appoint --recover`', function () {
   afterEach(() => hosts.close());
 
   const as = (number: number, at: Host): string[] => ['--key', keys[number - 1]!, ...at.gateway];
-  const untilListed = (at: Host, text: RegExp): Promise<string> =>
+  const untilListed = (at: Host, text: RegExp, number = 1): Promise<string> =>
     eventually(`${at.name} lists ${text}`, async () => {
-      const { output } = await must('decisions', ...as(1, at));
+      const { output } = await must('decisions', ...as(number, at));
       expect(output).to.match(text);
       return output;
     });
@@ -32,6 +33,34 @@ describe('R8.2-12: `appoint --recover`', function () {
     for (const [i] of keys.entries()) await must('charter', charter, '--sign', ...as(i + 1, nodes[0]!));
     for (const node of nodes) await untilListed(node, /Nothing has been proposed/);
     return nodes;
+  }
+
+  /** Returns a function that makes the key folders forget what they have read since. */
+  function copyKeyFolders(): () => void {
+    for (const key of keys) cpSync(key, `${key}.copy`, { recursive: true });
+    return () => {
+      for (const key of keys) {
+        rmSync(key, { recursive: true });
+        cpSync(`${key}.copy`, key, { recursive: true });
+      }
+    };
+  }
+
+  /** Operators 2 and 3 remove operator 1 while `a` and `d` are off. Then only those two run, and operator 1 drafts a recovery. */
+  async function loseRemoval(areRemembering: boolean): Promise<[Host, Host]> {
+    const [a, b, c, d] = (await start(3, 'abcd')) as [Host, Host, Host, Host];
+    const forget = copyKeyFolders();
+    for (const node of [a, d]) await node.stop('SIGKILL');
+    await must('propose', 'Removal', '--remove', '1', '--track', 'emergency', '--yes', ...as(2, b));
+    for (const number of [2, 3]) await must('vote', 'Removal', 'yes', '--yes', ...as(number, b));
+    await untilListed(b, /passed +Removal/, 2);
+    for (const node of [b, c]) await node.stop('SIGKILL');
+    if (!areRemembering) forget();
+    for (const node of [a, d]) await node.start().until(true);
+    await eventually('the draft', () =>
+      must('appoint', 'a', '--recover', '--with', '2=d', '--yes', ...as(1, a)),
+    );
+    return [a, b];
   }
 
   /** Returns the output of the last vote. */
@@ -97,9 +126,11 @@ describe('R8.2-12: `appoint --recover`', function () {
 
   itLong('two operators settle the fork that their returning validators reveal', async () => {
     const [a, b, c, d] = (await start(2, 'abcd')) as [Host, Host, Host, Host];
+    const forget = copyKeyFolders();
     for (const node of [c, d]) await node.stop('SIGKILL');
     await voteOn('Hidden', a);
     await untilListed(a, /passed +Hidden/);
+    forget();
     for (const node of [a, b]) await node.stop('SIGKILL');
     for (const node of [c, d]) await node.start().until(true);
     await eventually('the draft', () =>
@@ -118,4 +149,36 @@ describe('R8.2-12: `appoint --recover`', function () {
       expect((await must('settle', id!, ...as(number, c))).output).to.match(branch);
     expect(await untilListed(a, /passed +Later/)).to.not.contain('Hidden');
   });
+
+  itLong('a recovery does not undo a removal that its second signer has read', async () => {
+    const [a] = await loseRemoval(true);
+    const { code, output } = await cli('appoint', 'd', '--recover', '--yes', ...as(2, a));
+    expect(code, output).to.not.equal(0);
+    expect(await untilListed(a, /passed +Removal/, 3)).to.not.match(/continued by|Waiting for signatures/);
+    expect((await cli('trust', 'revoke', 'd', ...as(1, a))).code).to.not.equal(0);
+  });
+
+  itLong(
+    'a returning node shows the conflict, and the others settle it there without the removed operator',
+    async () => {
+      const [a, b] = await loseRemoval(false);
+      await must('appoint', 'd', '--recover', '--yes', ...as(2, a));
+      await b.start().until(true);
+      const listed = await untilListed(b, /conflicts with that of.*These decisions conflict/s, 3);
+      const [, removal] = /(\w{8}) +passed +Removal/.exec(listed.slice(listed.indexOf('These decisions')))!;
+      const [, recovery] = /(\w{8}) +continued by/.exec(listed)!;
+      const { output: status } = await cli('node', 'status', b.folder);
+      expect(status).to.contain('contradicts').and.not.contain('--recover');
+
+      await must('settle', recovery!, ...as(1, a));
+      expect((await must('settle', removal!, ...as(2, b))).output).to.match(
+        /not settled yet.*operator 3 must run/,
+      );
+      expect((await must('settle', removal!, ...as(3, b))).output).to.contain('The fork is settled');
+      await eventually('the removal', async () =>
+        expect(await untilListed(a, /passed +Removal/, 3)).to.not.contain('conflict'),
+      );
+      expect((await cli('trust', 'revoke', 'd', ...as(1, a))).code).to.not.equal(0);
+    },
+  );
 });

@@ -1,5 +1,7 @@
 import { expect } from 'chai';
+import { openForkOf } from '../../../core/governance/log/decisions.ts';
 import { checkLog, type LogView } from '../../../live/ops/validator-checks.ts';
+import { change } from '../../core/governance/assembly.ts';
 import { LosingAssembly } from '../../core/governance/log/lost-validators.ts';
 
 const DAY_US = 86_400e6;
@@ -50,34 +52,51 @@ describe('the status of the decision log', () => {
   it('reports a fork on both sides until it is settled', () => {
     const cluster = withReturningValidator(0);
     for (const at of ['n1', 's1']) expect(problemsAt(cluster, at)).to.match(/has a fork.*watershed settle/);
-    cluster.settle(1, 1, cluster.healthOf('s1').fork!.entries[0]);
+    cluster.settle(1, cluster.healthOf('s1').fork!.entries[0]);
     cluster.advance(60);
     for (const at of ['n1', 's1']) expect(problemsAt(cluster, at)).to.equal('');
   });
 
-  for (const kept of [0, 1])
-    for (const dissenter of [1, 2, 3])
-      it(`leads to entry ${kept} after operator ${dissenter} has chosen the other`, () => {
-        const cluster = withFork();
-        const { entries } = cluster.healthOf('s1').fork!;
-        for (const one of [1, 2, 3]) cluster.settle(one, 1, entries[one === dissenter ? 1 - kept : kept]);
-        const problems = problemsAt(cluster, 's1');
-        cluster.settle(dissenter, 1, entries[kept]);
-        cluster.advance(30);
-        for (const at of cluster.running) expect(cluster.chainOf(at).names[1]).to.equal(entries[kept]);
-        expect(problems).to.match(/disagree.*settle ID --change$/);
-      });
+  for (const branch of [0, 1])
+    it(`leads to entry ${branch} after the operators have split their choices`, () => {
+      const cluster = withFork();
+      const { entries } = cluster.healthOf('s1').fork!;
+      const kept = entries[branch];
+      cluster.settle(1, entries[1 - branch]);
+      cluster.settle(2, kept);
+      expect(problemsAt(cluster, 's1')).to.match(/disagree.*settle ID --change$/);
+      cluster.settle(1, kept);
+      for (let step = 0; step < 4 && cluster.healthOf('s1').fork !== null; step++) {
+        const [, number, id] = /To agree, operator (\d).* settle (\w+)$/.exec(problemsAt(cluster, 's1'))!;
+        expect(kept).to.match(new RegExp(`^${id}`));
+        cluster.settle(Number(number), kept);
+      }
+      cluster.advance(30);
+      for (const at of cluster.running) expect(cluster.chainOf(at).names[1]).to.equal(kept);
+    });
 
-  it('reports the conflict if all operators sign both entries, on different sides of a partition', () => {
+  it('keeps one entry if operators choose both, on different sides of a partition', () => {
     const cluster = withFork();
-    const { entries } = cluster.healthOf('s1').fork!;
+    const { branches } = openForkOf(cluster.rig.cast, cluster.stateOf('s1').archive)!;
+    const entry = branches.find(({ isContinuation }) => !isContinuation)!.first;
+    const continued = branches.find(({ isContinuation }) => isContinuation)!.first;
     cluster.lose(['n3'], () => {
-      for (const one of [1, 2, 3]) cluster.settle(one, 1, entries[0], 'n3');
-      for (const one of [1, 2, 3]) cluster.settle(one, 1, entries[1]);
+      for (const one of [1, 2]) cluster.settle(one, entry, 'n3');
+      cluster.settle(3, continued);
+      for (const one of [1, 2]) if (cluster.healthOf('s1').fork !== null) cluster.settle(one, continued);
       cluster.advance(5);
     });
     cluster.bringBack(['n3']);
-    for (const at of cluster.running) expect(problemsAt(cluster, at)).to.include('contradicts');
+    for (const at of cluster.running) expect(cluster.chainOf(at).names[1]).to.equal(entry);
+  });
+
+  it('advises no second recovery on a returning node whose log contradicts the recovered one', () => {
+    const cluster = new LosingAssembly(3);
+    const removal = change('remove-operator', { subject: cluster.operator(1) });
+    cluster.lose(['n1', 'n2', 'n3'], () => cluster.decide('n2', 'membership', removal));
+    cluster.continueWith({ 1: 's1', 2: 's2' });
+    cluster.bringBack(['n3']);
+    expect(problemsAt(cluster, 'n3')).to.include('contradicts').and.not.include('--recover');
   });
 
   it('names the other side of a conflict that is too old to be a fork', () => {

@@ -116,7 +116,13 @@ describe('the recording of decisions', () => {
     const { id } = archive.chain;
     for (const operator of archive.chain.electorate.map((seat) => seat.operator)) {
       const entry = other!.archive.chain.head;
-      const { document } = signResolution(identities, { chain: id, height: 1, entry, operator });
+      const { document } = signResolution(identities, {
+        chain: id,
+        height: 1,
+        entry,
+        operator,
+        choice: null,
+      });
       expect(take(document)).to.equal(null);
     }
     expect(archive.chain.head, 'R8.2-5: the chosen entry becomes the head').to.equal(

@@ -172,12 +172,12 @@ describe('operators continue the log after losing their validators', () => {
   it('a signer is no double signer because of its lost validator, so the fork waits for its choice', () => {
     const cluster = new LosingAssembly(3);
     cluster.lose(['n1', 'n2', 'n3'], () => cluster.setRetries('n1', 4));
+    const entry = cluster.chainOf('n3').head;
     cluster.continueWith({ 1: 's1', 2: 's2' });
     cluster.bringBack(['n3']);
-    const [entry] = cluster.healthOf('s1').fork!.entries;
-    for (const number of [3, 2, 1]) {
+    for (const number of [3, 1]) {
       expect(cluster.chainOf('s1').height).to.equal(0);
-      cluster.settle(number, 1, entry!);
+      cluster.settle(number, entry);
     }
     expect(cluster.chainOf('s1').head).to.equal(entry);
   });
@@ -222,7 +222,8 @@ describe('operators continue the log after losing their validators', () => {
       for (const node of cluster.running) expect(cluster.healthOf(node).fork, node).to.deep.equal(fork);
       if (fork !== null) {
         expect(cluster.retries).to.deep.equal([2]);
-        for (const number of numbers) cluster.settle(number, 1, fork.entries[choice]!);
+        for (const number of numbers)
+          if (cluster.healthOf('s1').fork !== null) cluster.settle(number, fork.entries[choice]!);
         cluster.advance(60);
       }
 

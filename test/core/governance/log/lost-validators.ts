@@ -1,9 +1,18 @@
 import type { Change } from '../../../../core/governance/documents/changes.ts';
-import type { Decision, Endorsement, Entry } from '../../../../core/governance/documents/documents.ts';
+import type {
+  Decision,
+  Endorsement,
+  Entry,
+  Resolution,
+} from '../../../../core/governance/documents/documents.ts';
 import { nameOf } from '../../../../core/governance/documents/hashes.ts';
 import { logHealthOf, type LogHealth } from '../../../../core/governance/log-health.ts';
 import type { Chain } from '../../../../core/governance/log/chain.ts';
 import { endorse, makeContinuation } from '../../../../core/governance/log/continuation.ts';
+import { openDocumentsOf } from '../../../../core/governance/log/archive.ts';
+import type { Fork } from '../../../../core/governance/log/branches.ts';
+import { openForkOf } from '../../../../core/governance/log/decisions.ts';
+import { choicesIn, nextChoices } from '../../../../core/governance/log/settlement.ts';
 import { outlivesBackup } from '../../../../core/schema/disk-records.ts';
 import { SECOND_US } from '../../../support/rig.ts';
 import { Assembly, change, QUICK } from '../assembly.ts';
@@ -11,6 +20,8 @@ import { Assembly, change, QUICK } from '../assembly.ts';
 /** A cluster with the validators `n1`, `n2`, … and the spare nodes `s1`, `s2`, … */
 export class LosingAssembly extends Assembly {
   readonly spares: readonly string[];
+  /** The choices in the operators' key folders. */
+  readonly choices: Resolution[] = [];
 
   constructor(operators: number, spareCount = 2, probationUs = 0) {
     const spares = Array.from({ length: spareCount }, (_, i) => `s${i + 1}`);
@@ -92,10 +103,19 @@ export class LosingAssembly extends Assembly {
     return entry;
   }
 
-  settle(number: number, height: number, entry: string, node = 's1'): void {
-    const terms = { chain: this.chainOf('s1').id, height, entry, operator: this.operator(number) };
-    const signature = this.sign(terms.operator, nameOf(this.rig.cast, 'resolution', terms));
-    this.bring({ resolution: { ...terms, signature } }, node);
+  /** Runs `settle` for an operator. A node without a fork needs `between`, its conflict with another node. */
+  settle(number: number, entry: string, node = 's1', between?: Fork): void {
+    const { archive } = this.stateOf(node);
+    const operator = this.operator(number);
+    const fork = between ?? openForkOf(this.rig.cast, archive)!;
+    const own = this.choices.filter((one) => one.operator === operator);
+    const known = choicesIn(fork, [...openDocumentsOf(archive, 'resolution'), ...own]);
+    const added = nextChoices(fork, known, operator, entry).map((terms) => ({
+      ...terms,
+      signature: this.sign(operator, nameOf(this.rig.cast, 'resolution', terms)),
+    }));
+    this.choices.push(...added);
+    for (const resolution of [...own, ...added]) this.bring({ resolution }, node);
   }
 
   /** Returns a function that puts the node's present data back on its disk. */

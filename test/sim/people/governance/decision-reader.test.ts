@@ -36,7 +36,9 @@ describe('an operator who reads a forked decision log', () => {
         );
       }
       expect([reader.chain?.height, reader.open.fork?.height]).to.deep.equal([0, 1]);
-      expect(reader.open.fork?.rivals).to.have.length(2).and.to.include(chain.names[1]);
+      expect(reader.open.fork?.branches.map(({ first: name }) => name))
+        .to.have.length(2)
+        .and.to.include(chain.names[1]);
     }
   });
 });
