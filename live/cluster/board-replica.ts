@@ -92,7 +92,7 @@ export class BoardReplica {
     this.invitations = state.invitations;
     this.hasLeft = state.hasLeft;
     this.sponsors = [...live.driver.node.given.seeds];
-    this.partners = new PartnerExchange(live, this.board);
+    this.partners = new PartnerExchange(live, this.board, console);
     this.sync = new Sync(this);
     live.departed = departedOf(state.board);
     live.board = this.board;

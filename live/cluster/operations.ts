@@ -7,6 +7,7 @@ import { documentsToJson, readDocuments } from '../folder/documents.ts';
 import { describeDecisions } from '../http/cluster/decisions-http.ts';
 import { findUsable, formatInvitation, issue, parseInvitation } from './invitations.ts';
 import { currentRecordOf } from '../../core/board/relations.ts';
+import { RefusedReport } from '../../core/board/reports.ts';
 import type { BoardReplica } from './board-replica.ts';
 import {
   batchShape,
@@ -162,10 +163,17 @@ export function report(replica: BoardReplica, body: Fields, id: string): object 
   partners.checkBridge();
   if (fieldsOf(body['report'], 'report')['bridge'] !== id)
     throw new ClusterError('the report names a different bridge than its sender');
-  const genesis = partners.receive(body['report'], (sender) => {
-    if (!board.partners.has(sender) && invitation?.usedBy !== '')
-      throw new ClusterError('this cluster does not know yours; ask for an invitation to peer');
-  });
+  let genesis: string;
+  try {
+    genesis = partners.receive(body['report'], (sender) => {
+      if (!board.partners.has(sender) && invitation?.usedBy !== '')
+        throw new ClusterError('this cluster does not know yours; ask for an invitation to peer');
+    });
+  } catch (error) {
+    const lostLog = error instanceof RefusedReport ? partners.findLostLog(body['report']) : null;
+    if (lostLog === null) throw error;
+    return { lostLog };
+  }
   const { bridges } = currentRecordOf(board.partners.get(genesis)!);
   if (!bridges.some(({ peer }) => ids.idOf(peer) === id))
     throw new ClusterError("this node is not a bridge in its cluster's latest record");

@@ -24,6 +24,12 @@ import {
   draftsShape,
   type Draft,
 } from '../../core/board/shapes.ts';
+import type { LiveConsole } from '../node/console.ts';
+import { findLostLog, readLostLog } from '../../core/board/lost-decisions.ts';
+import { GOVERNANCE_SUBMIT } from '../../core/governance/governance.ts';
+import { documentJson, readDocument } from '../../core/governance/log/exported-log.ts';
+import { clusterRecordShape } from '../../core/schema/border-documents.ts';
+import { clusterArchiveOf } from '../../core/governance/state.ts';
 import { isListedBridge } from '../../core/board/supply.ts';
 import { signerOf, type LiveBoard, wallUs } from './live-board.ts';
 import { ReportWriter } from '../../core/board/report-writer.ts';
@@ -36,10 +42,12 @@ const MAX_COUNCIL_DRAFTS = 16;
 export class PartnerExchange {
   private readonly live: LiveNode;
   private readonly board: LiveBoard;
+  private readonly console: LiveConsole;
   private readonly writer = new ReportWriter();
   private readonly intake = new RevocationIntake();
 
-  constructor(live: LiveNode, board: LiveBoard) {
+  constructor(live: LiveNode, board: LiveBoard, console: LiveConsole) {
+    this.console = console;
     this.live = live;
     this.board = board;
   }
@@ -56,11 +64,42 @@ export class PartnerExchange {
   async exchange(genesis: string, contact: Contact, secret?: string): Promise<void> {
     const body = { report: this.reportFor(genesis), councils: this.councilsFor(genesis), secret };
     const answer = await callPeer(this.live.identity, contact, 'report', body);
+    if (typeof answer['lostLog'] === 'string') {
+      await this.submitLostLog(answer['lostLog']);
+      throw new ClusterError(
+        `${contact.address} refuses the report, because it has seen decisions that this cluster lacks; if \`watershed decisions\` shows a conflict, settle it`,
+      );
+    }
     this.receive(answer['report'], (sender) => {
       if (sender !== genesis)
         throw new ClusterError(`${contact.address} does not belong to the expected cluster`);
     });
     this.receiveCouncils(genesis, answer['councils']);
+  }
+
+  private async submitLostLog(decisions: string): Promise<void> {
+    const { board, live } = this;
+    const ids = new LiveIds([]);
+    const record = fromJson(
+      clusterRecordShape,
+      jsonOf(clusterRecordShape, board.record!, board.ids),
+      ids,
+      'record',
+    );
+    const own = clusterArchiveOf(live.driver.node);
+    for (const batch of readLostLog({ decisions, record }, own, { ids, wallUs: wallUs() })) {
+      const documents = batch.map((one) =>
+        readDocument(documentJson(one, ids), board.ids.forStrangers, 'log'),
+      );
+      await this.console.order(GOVERNANCE_SUBMIT, { documents });
+    }
+  }
+
+  /** Returns the partner's own log, if its refused report lacks decisions that this cluster has seen. */
+  findLostLog(json: unknown): string | null {
+    const ids = new LiveIds([]);
+    const report = fromJson(reportShape, json, ids, 'report');
+    return findLostLog(this.copyFor(genesisHash(ids, report.record.genesis), ids), report);
   }
 
   /** Returns the council drafts for a partner, as JSON. They travel beside the signed report. */

@@ -28,6 +28,7 @@ import { isStarted, memberStateOf } from '../../../core/membership/members.ts';
 import { certificateShape, type Certificate } from '../../../core/schema/admission-documents.ts';
 import type { World } from '../../world/world.ts';
 import type { Actor } from '../population.ts';
+import { findLostLog } from '../../../core/board/lost-decisions.ts';
 import type { Replica } from './replica.ts';
 
 /** The requests and replies of the routes under /v1/cluster, in the world's peer numbers. */
@@ -37,6 +38,7 @@ type Message =
   | { readonly kind: 'push' | 'apply'; readonly board: BoardContents }
   | { readonly kind: 'admit'; readonly certificate: Certificate; readonly board: BoardContents }
   | { readonly kind: 'report' | 'reply'; readonly report: Report }
+  | { readonly kind: 'lost-log'; readonly decisions: string }
   | { readonly kind: 'revocations'; readonly delivery: Delivery }
   | { readonly kind: 'receipt'; readonly receipt: Receipt };
 
@@ -149,6 +151,7 @@ export class Calls implements Actor {
 
 function sizeOf(message: Message): number {
   if (message.kind === 'digest') return message.digest.length;
+  if (message.kind === 'lost-log') return message.decisions.length;
   if (message.kind === 'revocations') return sizeOfValue(deliveryShape, message.delivery);
   if (message.kind === 'receipt') return sizeOfValue(receiptShape, message.receipt);
   return 'board' in message
@@ -203,8 +206,14 @@ function receive({ open, from, to, message }: Flight, nowUs: number): Message | 
     case 'report':
       if (!isStarted(node) || !isListedBridge(board, node.self) || !board.partners.has(from.board.genesis))
         return false;
-      if (!board.tryReport(to.translate(reportShape, message.report))) return false;
+      if (!board.tryReport(to.translate(reportShape, message.report))) {
+        const decisions = findLostLog(board, to.translate(reportShape, message.report));
+        return decisions !== null && { kind: 'lost-log', decisions };
+      }
       return { kind: 'reply', report: to.translate(reportShape, to.reportFor(from.board.genesis)) };
+    case 'lost-log':
+      to.submitLostLog(message.decisions);
+      return false;
     case 'reply':
       return board.tryReport(to.translate(reportShape, message.report));
     case 'revocations':

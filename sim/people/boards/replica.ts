@@ -1,4 +1,7 @@
 import { Board, type BoardContext } from '../../../core/board/board.ts';
+import { readLostLog } from '../../../core/board/lost-decisions.ts';
+import { GOVERNANCE_SUBMIT } from '../../../core/governance/governance.ts';
+import { clusterArchiveOf } from '../../../core/governance/state.ts';
 import { ReportWriter } from '../../../core/board/report-writer.ts';
 import { RevocationIntake } from '../../../core/board/revocation-intake.ts';
 import {
@@ -182,6 +185,14 @@ export class Replica implements BoardContext {
   reportFor(partner: string): Report {
     const report = this.writer.write(this.board, this.machine.node, partner, this.signer);
     return this.world.boards!.signers.withRogueOffer(this, report);
+  }
+
+  /** Passes the decisions that a partner has returned to the node. */
+  submitLostLog(decisions: string): void {
+    const { board, machine } = this;
+    const returned = { decisions, record: board.record! };
+    for (const documents of readLostLog(returned, clusterArchiveOf(machine.node), board))
+      this.order(GOVERNANCE_SUBMIT, { documents });
   }
 
   private order<K extends Kind>(kind: K, body: BodyFor<K>): void {

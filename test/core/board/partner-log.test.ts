@@ -3,7 +3,8 @@ import { Board } from '../../../core/board/board.ts';
 import { currentRecordOf } from '../../../core/board/relations.ts';
 import { writeLog } from '../../../core/board/reported-log.ts';
 import { ReportWriter } from '../../../core/board/report-writer.ts';
-import { mergeReport } from '../../../core/board/reports.ts';
+import { findLostLog, readLostLog } from '../../../core/board/lost-decisions.ts';
+import { mergeReport, type Receiver } from '../../../core/board/reports.ts';
 import { hashOf, MAX_AHEAD_US, reportTermsShape, type Report } from '../../../core/board/shapes.ts';
 import { clusterRecordHash } from '../../../core/peering/cluster-record.ts';
 import { genesisHash } from '../../../core/trust/genesis.ts';
@@ -64,6 +65,65 @@ describe('a partner cluster', () => {
     const decision = cluster.signed(cluster.draft({ 3: 'n1' }, cluster.chainOf('n1'))!);
     expect(cluster.bring({ decision })).to.equal('');
     expect(() => tellPartner('n1')).to.not.throw();
+  });
+
+  describe('that has seen a change of operators which the cluster has then lost', () => {
+    let cluster: LosingAssembly;
+    let receiver: Receiver;
+
+    beforeEach(() => {
+      cluster = new LosingAssembly(3);
+      const { pure, given } = cluster.rig.node('n1');
+      const partners = new Map<string, ReturnType<typeof mergeReport>>();
+      const authority = { ...given.genesis, cluster: 'abroad' };
+      receiver = {
+        ids: pure,
+        genesis: 'partner',
+        authority,
+        wallUs: cluster.wallUs + MAX_AHEAD_US,
+        partners,
+      };
+      cluster.lose(['n1', 'n2', 'n3'], () => {
+        cluster.decide('n2', 'membership', change('remove-operator', { subject: cluster.operator(1) }));
+        partners.set(genesisHash(pure, given.genesis), mergeReport(receiver, reportOf(cluster, 'n2')));
+      });
+    });
+
+    function returnLog(): void {
+      const report = reportOf(cluster, 's1');
+      expect(() => mergeReport(receiver, report)).to.throw('is refused');
+      const returned = { ...report, decisions: findLostLog(receiver, report)! };
+      for (const document of readLostLog(returned, cluster.stateOf('s1').archive, receiver).flat())
+        cluster.bring(document, 's1');
+      cluster.advance(20);
+    }
+
+    it('R8.2-12: returns the decision, and then accepts the reports again', () => {
+      returnLog();
+      expect(cluster.rig.node('s2').config.genesis.operators).to.have.length(2);
+      const report = reportOf(cluster, 's1');
+      expect(mergeReport(receiver, report).report).to.equal(report);
+    });
+
+    for (const branch of [0, 1])
+      it(`R8.2-12: reveals the fork with a recovery, and follows its settlement for entry ${branch}`, () => {
+        cluster.continueWith({ 2: 's1', 3: 's2' });
+        returnLog();
+        const entry = cluster.healthOf('s1').fork!.entries[branch]!;
+        for (const number of [2, 3]) cluster.settle(number, entry);
+        const report = reportOf(cluster, 's1');
+        expect(mergeReport(receiver, report).report).to.equal(report);
+      });
+
+    it('returns nothing to an unknown bridge for which only a removed operator has signed', () => {
+      const report = reportOf(cluster, 's1');
+      const signatures = report.record.signatures.filter(({ operator }) => operator === cluster.operator(1));
+      const terms = { ...report, record: { ...report.record, signatures } };
+      const hash = hashOf('report', reportTermsShape, terms, cluster.rig.cast);
+      expect(findLostLog(receiver, { ...terms, signature: cluster.sign(report.bridge, hash) })).to.equal(
+        null,
+      );
+    });
   });
 
   describe('that has seen a change of operators on one branch of a fork', () => {
