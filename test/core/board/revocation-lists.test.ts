@@ -219,7 +219,8 @@ describe('R5.2-7: revocation lists', () => {
     const [decision] = rival.cluster.stateOf('n1').archive.decisions;
     expect(cluster.bring({ decision })).to.equal('');
     cluster.advance(10);
-    for (const number of [1, 2, 3]) cluster.settle(number, 1, kept, 'n1');
+    for (const number of [1, 2, 3])
+      if (cluster.healthOf('n1').fork !== null) cluster.settle(number, kept, 'n1');
     cluster.advance(60);
     pair.receive(pair.list({ decisions: pair.log }));
     expect(pair.bridges).to.deep.equal(['s2']);
