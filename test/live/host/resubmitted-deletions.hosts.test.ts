@@ -32,8 +32,8 @@ describe("R6.1-14: a member's deletions and policies, when a sole host is restor
     return pilot.pod(device, 'upload-folder', folder, '--home', 'eu/fr', '--replace', '--force');
   }
 
-  async function policyOf(name: string): Promise<string> {
-    return (await pilot.pod(phone, 'policy', name, '--json')).out;
+  async function policyOf(name: string): Promise<unknown> {
+    return JSON.parse((await pilot.pod(phone, 'policy', name, '--json')).out);
   }
 
   before(async () => {
@@ -95,20 +95,19 @@ describe("R6.1-14: a member's deletions and policies, when a sole host is restor
 
   it('narrows the regions again', async () => {
     await pilot.pod(phone, 'list');
-    expect(await policyOf('narrowed')).not.to.match(/\bus\b/);
+    expect(await policyOf('narrowed')).to.include({ crossBorderAllowed: false });
   });
 
   it('applies a retention period, but does not widen the regions, also with the next write', async () => {
     await pilot.pod(laptop, 'write', 'widened', join(hosts.root, 'text'));
     expect(await policyOf('widened'))
-      .to.contain('400')
-      .and.not.match(/\bus\b/);
+      .to.nested.include({ 'retention.maxDays': 400, crossBorderAllowed: false });
     expect(notices).to.match(/policy of widened is not the last that you set/);
   });
 
   it('leaves a policy that another device set after the restore, although its version is lower', async () => {
     await pilot.pod(laptop, 'write', 'overruled', join(hosts.root, 'text'));
-    expect(await policyOf('overruled')).to.contain('700');
+    expect(await policyOf('overruled')).to.nested.include({ 'retention.maxDays': 700 });
   });
 
   it('resubmits once', async () => {
