@@ -11,7 +11,7 @@ import type { DecisionLog } from '../decision-log.ts';
 import { readLedgerDocument } from '../ledger-client.ts';
 import { readKeptState, updateKeptState, type KeptState } from './completeness.ts';
 import { KeptLedger, findClearedMemos, namedEntryOf } from './kept-ledger.ts';
-import { keepLog, logFileOf, readKeptLog } from './kept-log.ts';
+import { documentsOfLog, keepLog, logFileOf, readKeptLog } from './kept-log.ts';
 
 export interface OperatorFolder {
   readonly folder: string;
@@ -52,7 +52,7 @@ export class FolderSync {
   private readLog(): GovernanceDocument[] {
     const { folder, warn } = this.operator;
     try {
-      return readKeptLog(folder, this.genesis, this.ids);
+      return documentsOfLog(readKeptLog(folder, this.genesis, this.ids));
     } catch (error) {
       if (!(error instanceof JsonError)) throw error;
       const path = logFileOf(folder, this.genesis);

@@ -18,7 +18,7 @@ import {
   type RollbackCard,
 } from '../resubmission.ts';
 import { FolderSync, type OperatorFolder, type ReadRoute } from './folder-sync.ts';
-import { findMissingDocuments } from './kept-log.ts';
+import { documentsOfLog, findMissing } from './kept-log.ts';
 
 /** Refusals that may pass. They stop a resubmission, because a later stage must not overtake the refused entry. */
 const TRANSIENT = ['disk-busy', 'disk-write-failed', 'ledger-full'];
@@ -91,13 +91,13 @@ class Resubmission {
     const { caller, sync } = this;
     const { folder, warn } = sync.operator;
     let log = await this.readLog();
-    const missing = findMissingDocuments(folder, log);
+    const missing = documentsOfLog(findMissing(folder, log));
     if (missing.length > 0) {
       this.hasBegun = true;
       const errors = await resubmitDecisions(caller, missing);
       this.hasSentDecisions = true;
       log = await this.readLog();
-      const [refused] = findMissingDocuments(folder, log).filter(({ resolution }) => resolution === null);
+      const [refused] = findMissing(folder, log).chosen;
       // The decisions of a fork are not in force until it is settled, and the commands report it.
       if (refused !== undefined && log.rivals.length === 0) {
         const what = refused.decision === null ? 'the charter' : `decision ${refused.decision.entry.height}`;

@@ -3,7 +3,8 @@ import type { Express, Request } from 'express';
 import { ledgerDocumentShape, type LedgerDocument } from '../../../core/economy/ledger/documents.ts';
 import { isKeptBy, personalNameIn } from '../../../core/economy/ledger/kept-entries.ts';
 import { CLUSTER } from '../../../core/governance/documents/documents.ts';
-import { sortedOpenDocuments } from '../../../core/governance/log/archive.ts';
+import { nameOfDocument } from '../../../core/governance/log/archive.ts';
+import { settlementDocumentsIn } from '../../../core/governance/log/decisions.ts';
 import { READY } from '../../../core/node/node-state.ts';
 import { rollbackStatusOf } from '../../../core/rollback/state.ts';
 import { JsonError, toJson } from '../../base/json-shape.ts';
@@ -73,8 +74,8 @@ function readSums(text: unknown): string[] {
 }
 
 /** Returns the hashes of the charter, the chosen decisions and the settlements. */
-function listLog({ driver }: LiveNode): string[] {
+function listLog({ driver, ids }: LiveNode): string[] {
   const archive = driver.node.features.governance?.scopes.get(CLUSTER)?.archive;
   if (archive === undefined) return [];
-  return [...archive.chain.names, ...sortedOpenDocuments(archive, 'resolution').map(([name]) => name)];
+  return [...archive.chain.names, ...settlementDocumentsIn(archive).map((one) => nameOfDocument(ids, one))];
 }

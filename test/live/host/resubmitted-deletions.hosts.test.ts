@@ -100,8 +100,10 @@ describe("R6.1-14: a member's deletions and policies, when a sole host is restor
 
   it('applies a retention period, but does not widen the regions, also with the next write', async () => {
     await pilot.pod(laptop, 'write', 'widened', join(hosts.root, 'text'));
-    expect(await policyOf('widened'))
-      .to.nested.include({ 'retention.maxDays': 400, crossBorderAllowed: false });
+    expect(await policyOf('widened')).to.nested.include({
+      'retention.maxDays': 400,
+      crossBorderAllowed: false,
+    });
     expect(notices).to.match(/policy of widened is not the last that you set/);
   });
 

@@ -5,7 +5,7 @@ import { promisify } from 'node:util';
 import { expect } from 'chai';
 import { readIdentity } from '../../../live/base/identity.ts';
 import { itLong } from '../../support/long.ts';
-import { eventually, Hosts, must, type Ran } from '../hosts.ts';
+import { admit, eventually, Hosts, must, type Ran } from '../hosts.ts';
 import { RestoredHost } from '../support/restored-host.ts';
 
 interface Account {
@@ -187,4 +187,39 @@ describe('R6.1-14: one key in two clusters', function () {
       expect(await accountOf(town, ann, stranger)).to.equal(undefined);
     },
   );
+});
+
+describe('R6.1-14: an operator that was admitted after the backup', function () {
+  this.timeout(180_000);
+  let hosts: Hosts;
+  before(() => void (hosts = new Hosts()));
+  after(() => hosts.close());
+
+  itLong('brings its own admission, and then its lock', async () => {
+    const pilot = await RestoredHost.found(hosts, 'town', 1);
+    const ann = pilot.keys[0]!;
+    const bo = hosts.key('bo');
+    const uma = await pilot.subscribe(hosts.key('uma'));
+    const waived = ['--rule', 'membership.endsEarly=yes', '--rule', 'membership.probation=0s'];
+    await pilot.operate(ann, 'cluster', 'sign', '--approve', 'charter', '--validator', 'town', ...waived);
+    await pilot.backUp();
+
+    const lyon = await hosts.init('lyon', 'index');
+    await admit({ name: 'town', hosts: [pilot.host], keys: [ann], threshold: 1 }, lyon);
+    await pilot.subscribe(bo);
+    const file = join(hosts.root, 'bo.json');
+    await eventually('applying', () =>
+      pilot.operate(bo, 'apply', file, '--name', 'Bo', '--validator', 'lyon'),
+    );
+    await pilot.operate(ann, 'propose', 'Admit', '--admit', file);
+    await pilot.operate(ann, 'vote', 'Admit', 'yes');
+    await eventually('the lock', () => pilot.operate(bo, 'ledger', 'lock', uma, '--reason', 'key stolen'));
+    await lyon.stop('SIGKILL');
+    await pilot.loseAndRestore();
+
+    expect(await accountOf(pilot, bo, uma)).to.include({ isLocked: true });
+    expect(await pilot.readState()).to.equal('closed');
+    await pilot.operate(ann, 'ledger', 'accounts');
+    await pilot.untilOpen();
+  });
 });
