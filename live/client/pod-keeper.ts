@@ -191,9 +191,10 @@ class PodKeeper implements ChangeKeeper {
   }
 
   private nameOf({ file, number }: ListedPod): string {
-    const findRecord = (): RecordedPod | undefined =>
-      new PodRecords(this.folder, this.owner).pods.find((pod) => pod.number === number);
-    return pathOf(file) || (findRecord()?.name ?? `pod-${number}`);
+    const unnamed = `pod-${number}`;
+    const records = new PodRecords(this.folder, this.owner);
+    const record = records.pods.find((pod) => pod.number === number && pod.name !== unnamed);
+    return record === undefined ? pathOf(file) || unnamed : records.nameOf(record);
   }
 
   private write(act: () => void): void {

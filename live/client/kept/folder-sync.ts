@@ -111,8 +111,8 @@ export class FolderSync {
 
   /** Memos with names do not count, because the folder drops them once they are cleared. */
   private isSignedAlone({ name, entry }: NamedEntry): boolean {
-    if (mayHoldName(entry)) return false;
-    const { signatures } = this.parse([[name, entry]])[0]!;
+    const { kind, signatures } = this.parse([[name, entry]])[0]!;
+    if (kind === 'name' || kind === 'invitation') return false;
     return signatures.every(({ operator }) => this.ids.idOf(operator) === this.operator.identity.id);
   }
 
@@ -132,18 +132,15 @@ export class FolderSync {
   }
 
   private findCleared(): string[] {
-    const memos = [...this.entries].filter(([, entry]) => mayHoldName(entry));
-    return findClearedMemos(this.parse(memos)).map((memo) => namedEntryOf(this.ids, memo).name);
+    // Most entries are payments, which need not be parsed.
+    const others = [...this.entries].filter(([, entry]) => !fieldsOf(entry, 'entry')['payment']);
+    return findClearedMemos(this.parse(others)).map((memo) => namedEntryOf(this.ids, memo).name);
   }
 
   private parse(entries: readonly (readonly [name: string, entry: unknown])[]): LedgerDocument[] {
     const place = `an entry in ${this.operator.folder}`;
     return entries.map(([, entry]) => readLedgerDocument(entry, this.ids, place));
   }
-}
-
-function mayHoldName(entry: unknown): boolean {
-  return ['name', 'invitation'].includes(String(fieldsOf(entry, 'entry')['kind']));
 }
 
 export function describeUnwritable(folder: string, error: unknown): string {
