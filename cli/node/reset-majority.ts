@@ -33,25 +33,22 @@ export async function resetMajority(folder: string, isConfirmed: boolean): Promi
   return 0;
 }
 
-function isNeeded({ podHosts, keyHosts, isWaiting }: MajorityReset): boolean {
-  return podHosts !== null || keyHosts !== null || isWaiting;
+function isNeeded({ podHosts, keyHosts }: MajorityReset): boolean {
+  return podHosts !== null || keyHosts !== null;
 }
 
 function* describeReset(
   { name, members }: NodeReport,
-  { podHosts, keyHosts, isWaiting }: MajorityReset,
+  { podHosts, keyHosts }: MajorityReset,
 ): Generator<string> {
   const absent = members.filter(({ state }) => state !== 'alive');
   yield `A reset lets ${name} continue with the hosts that it reaches.`;
   for (const { id, name: other, roles } of absent)
     yield `  It does not reach ${other ?? id.slice(0, 12)}${roles.length === 0 ? '' : ` (${roles.join(', ')})`}.`;
-  if (podHosts !== null)
+  if (podHosts)
     yield `Warning: a reset gives up the earlier records of ${counted(podHosts, 'pod host')}. Policies and deletions that were stored only there are undone until their owners' clients resubmit them.`;
-  if (keyHosts !== null)
-    yield `Warning: a reset gives up the earlier records of ${counted(keyHosts, 'key host')}.`;
-  if (podHosts !== null || isWaiting)
-    yield 'All earlier grants become void, so owners must share their files again.';
-  if (keyHosts !== null || isWaiting)
-    yield 'All earlier API keys become void, so their owners must create new ones.';
+  if (keyHosts) yield `Warning: a reset gives up the earlier records of ${counted(keyHosts, 'key host')}.`;
+  if (podHosts !== null) yield 'All earlier grants become void, so owners must share their files again.';
+  if (keyHosts !== null) yield 'All earlier API keys become void, so their owners must create new ones.';
   yield 'The cluster closes until every operator has resubmitted the decisions and ledger entries in their key folder.';
 }

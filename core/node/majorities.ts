@@ -97,15 +97,13 @@ function onResetOrder(step: Step, { isPreview }: ResetMajority, envelope: Envelo
   }
   const { podHosts, keyHosts, firstKey } = majorities;
   const keyShortfall = keyHosts?.shortfall ?? firstKey;
+  // A restored node that gives up its peers may lack any revocation, even if it has its majorities.
+  const least = isKeyHost(node) && rollbackStatusOf(node)?.state === 'waiting' ? 0 : null;
   const result: MajorityReset = {
-    podHosts: missingOf(podHosts?.shortfall ?? null),
-    keyHosts: missingOf(keyShortfall),
-    isWaiting: isKeyHost(node) && rollbackStatusOf(node)?.state === 'waiting',
+    podHosts: missingOf(podHosts?.shortfall ?? null) ?? least,
+    keyHosts: missingOf(keyShortfall) ?? least,
   };
-  const losses = {
-    grants: result.podHosts !== null || result.isWaiting,
-    keys: result.keyHosts !== null || result.isWaiting,
-  };
+  const losses = { grants: result.podHosts !== null, keys: result.keyHosts !== null };
   // This comes first, so that the new set is never stored or sent without the voiding.
   if (!isPreview && (losses.grants || losses.keys)) {
     const own = new FeatureStep(rollback, step);

@@ -47,11 +47,9 @@ export type StoredHostSet = Of<typeof storedHostSetShape>;
 export const resetMajorityBody = record({ isPreview: flag });
 export type ResetMajority = Readonly<Of<typeof resetMajorityBody>>;
 
-/** The numbers of hosts whose earlier disks the order gives up, or null where there is a majority and nothing changes. */
+/** The numbers of hosts whose earlier disks the order gives up, or null where nothing changes and nothing is voided. */
 export const majorityResetBody = record({
   podHosts: optional(integer),
   keyHosts: optional(integer),
-  /** True if the order ends the wait of a restored node for its peers. */
-  isWaiting: flag,
 });
 export type MajorityReset = Readonly<Of<typeof majorityResetBody>>;

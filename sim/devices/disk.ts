@@ -32,6 +32,7 @@ import { archiveWrites, reopenArchive } from './archive.ts';
 import type { DeviceAnswer } from './device-answer.ts';
 import { PodBuffer } from './pod-buffer.ts';
 import { RecordInventory } from './record-inventory.ts';
+import { markWriteOf } from '../../core/rollback/mark.ts';
 import { salvageWritesOf } from '../../core/voiding/salvage.ts';
 
 /** Assumed NVMe performance: 1 ms per sync, 0.2 ms per read, and 500 MB/s for blobs. */
@@ -336,6 +337,8 @@ export function restoreBackup(machine: Machine, armed: ArmedFault): void {
   for (const { key, record } of records)
     if (outlivesBackup(record)) put(disk, key, record, rotten.includes(key));
   for (const hash of damaged) disk.damaged.add(hash);
+  const mark = markWriteOf(machine.node.pure);
+  put(disk, mark.key, mark.record, false);
 }
 
 /** Changes a stopped node's records as `node salvage` does. */

@@ -39,7 +39,10 @@ export const NODE_HANDLERS: FaultHandlers<ResolvedNodeFault> = {
     },
     end(world, armed) {
       for (const machine of machinesOf(world, armed.fault)) {
-        if (machine.isUp) world.stepper.crash(machine);
+        if (machine.isUp) {
+          world.orders.resubmissions.keep(machine);
+          world.stepper.crash(machine);
+        }
         restoreBackup(machine, armed);
         if (armed.fault.isSalvage === true) salvageDisk(world, machine);
         machine.loseDisk(world.nowUs, 'restore');

@@ -43,6 +43,7 @@ import { drawPublisherDeparture } from './models/publisher-departures.ts';
 import { randomStream } from './base/random-streams.ts';
 import { drawBlockedHandover } from './pods/blocked-handovers.ts';
 import { drawHostChanges } from './pods/host-changes.ts';
+import { drawSoleHostRestore } from './pods/sole-host-restores.ts';
 import { drawSanctions } from './pods/sanctions.ts';
 import { drawDamage } from './pod-damage.ts';
 
@@ -85,6 +86,7 @@ export function addPodEpisodes(
   const sanctions = drawSanctions(scenario, window, seed);
   if (schedule.add({ orders: sanctions.orders })) schedule.add({ faults: sanctions.faults });
   schedule.add(drawBlockedHandover(scenario, window, seed));
+  schedule.add(drawSoleHostRestore(scenario, seed));
   return Object.assign({}, ...kept.map(({ parameters }) => parameters)) as Partial<Parameters>;
 }
 

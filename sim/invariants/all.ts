@@ -123,6 +123,7 @@ import { LedgerDocumentValidationCheck } from './economy/ledger/document-validat
 import { LedgerVisibilityCheck } from './economy/ledger/visibility.ts';
 import { TesterIsolationCheck } from './membership/tester-isolation.ts';
 import { LedgerPersistenceCheck } from './economy/ledger/persistence.ts';
+import { RollbackCheck } from './economy/ledger/rollbacks.ts';
 import { PriorityAssignmentCheck } from './economy/usage/priority-assignment.ts';
 import { VoucherCheck } from './economy/ledger/vouchers.ts';
 import { AuditCheck } from './trust/audits.ts';
@@ -253,6 +254,7 @@ const CLASSES = [
   LedgerDocumentValidationCheck,
   LedgerReplicationCheck,
   LedgerPersistenceCheck,
+  RollbackCheck,
   LedgerVisibilityCheck,
   PriorityAssignmentCheck,
   ProtocolUpgradeCheck,

@@ -213,6 +213,7 @@ export class World extends EventLoop {
       this.autoscaler,
       this.finalAudit,
       this.billReaders,
+      this.orders.resubmissions,
     ];
     this.faults = new Faults(this);
     this.adversaries = (scenario.malice ?? []).map((role) => {

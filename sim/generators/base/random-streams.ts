@@ -29,6 +29,7 @@ export const STREAM_KEYS = {
   slowTransfers: 1721,
   homeHosts: 1722,
   lostRecords: 627,
+  soleHostRestores: 6114,
   podAbsences: 631,
   hostRemovals: 632,
   keyHostRemovals: 8213,

@@ -11,7 +11,7 @@ import type { World } from '../../world/world.ts';
 import { applicablePolicies } from '../support/pod-policies.ts';
 import { CLOCKS_APART_US, SECOND_US } from '../support/node-conditions.ts';
 import { sampleAttestations } from './attestations.ts';
-import { hasLostData, hasLostSyncedWrites, hadAdversary } from './history.ts';
+import { hasLostData, hasLostSyncedWrites, hadAdversary, wasOnlyRestored } from './history.ts';
 import {
   REPAIR_US,
   type Limit,
@@ -194,6 +194,7 @@ function findLostCopies(world: World, group: Group): string | null {
   if (kind === 'decisions') return null;
   const limit = DATA_LIMITS[kind];
   const lost = unrepairedOf(world, group);
+  if (limit.survivesRestores && lost.every(wasOnlyRestored)) return null;
   // A node that has just joined may have no copies yet.
   const full = machines.filter(
     (one) => lost.includes(one) || (one.spec.joinsUs ?? -Infinity) < repairedUs - REPAIR_US,
@@ -216,13 +217,17 @@ function findLostLoneReplica(world: World, group: Group): string | null {
 function isRepaired(world: World, group: Group): boolean {
   const { kind, machines, lostUs, repairedUs } = group;
   const isDue = hadTimeToRepair(world, group);
-  if (lostUs < repairedUs || (kind !== 'pods' && kind !== 'policies')) return isDue;
+  if (lostUs < repairedUs || !isOfPodHosts(kind)) return isDue;
   // Acknowledgements that a host sent before its loss may still arrive.
   if (world.nowUs < lostUs + NEWS_US) return false;
   const lost = unrepairedOf(world, group);
   return kind === 'pods'
     ? arePodsRepaired(world, machines, lost)
     : isDue || arePoliciesRepaired(world, machines, lost);
+}
+
+function isOfPodHosts(kind: Limit): boolean {
+  return kind === 'pods' || kind === 'policies' || kind === 'consents';
 }
 
 function hadTimeToRepair({ nowUs }: World, { kind, blockedUs }: Group): boolean {
@@ -284,11 +289,7 @@ function isRepairBlocked(world: World, { kind, machines }: Group): boolean {
   const clusters = [...new Set(machines.map(({ cluster }) => cluster))];
   if (clusters.some((one) => lastImpedimentUs(world, 'repair', one) > world.nowUs - SECOND_US)) return true;
   if (machines.some(({ isUp, pauses, adversary }) => !isUp || pauses > 0 || adversary !== null)) return true;
-  return (
-    (kind === 'pods' || kind === 'policies') &&
-    machines.length > 0 &&
-    mayLackMajority(world, machines[0].cluster)
-  );
+  return isOfPodHosts(kind) && machines.length > 0 && mayLackMajority(world, machines[0].cluster);
 }
 
 function areClocksApart({ machines }: World): boolean {

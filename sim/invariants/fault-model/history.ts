@@ -49,6 +49,15 @@ export function wasDiskReplaced({ diskLosses }: Machine): boolean {
   return diskLosses > 0;
 }
 
+export function wasRestored({ lossKinds }: Machine): boolean {
+  return lossKinds.includes('restore');
+}
+
+/** Returns true if the node has lost data, and only by restores, of which it is told when it starts. */
+export function wasOnlyRestored(machine: Machine): boolean {
+  return wasRestored(machine) && machine.lossKinds.every((kind) => kind === 'restore');
+}
+
 /** Returns true if the node has lost data, or has restarted without what a full disk refused. */
 export function mayHaveForgotten(world: World, machine: Machine): boolean {
   return hasLostData(machine) || (machine.startCount > 1 && hadFullDisk(world, machine));

@@ -23,6 +23,7 @@ export const HOME_LINK = { leastBytesPerSecond: 625_000, mostDelayUs: 75_000 } a
 type DataKind =
   | 'pods'
   | 'policies'
+  | 'consents'
   | 'api-keys'
   | 'accounts'
   | 'settlements'
@@ -43,6 +44,8 @@ export interface DataLimit {
   readonly attacks?: readonly MaliciousRole[];
   /** Set if an operator who resets the majority gives up what it had confirmed until then (R6.1-11). */
   readonly endsAtReset?: true;
+  /** Set if the data survives a restore of all its nodes. */
+  readonly survivesRestores?: true;
   /** Set if the data survives a disk that silently loses synced writes. */
   readonly survivesLostWrites?: true;
 }
@@ -58,8 +61,10 @@ export const DATA_LIMITS: Readonly<Record<DataKind, DataLimit>> = {
   pods: { noun: 'pod host', losses: 'one' },
   // Adding, removing, wiping and restoring hosts undoes no confirmed change (R6.1-11).
   policies: { noun: 'pod host', losses: 'all-but-one', endsAtReset: true },
+  // A restore or a reset that may have lost a withdrawal voids all earlier consents (R6.1-14).
+  consents: { noun: 'pod host', losses: 'all-but-one', survivesRestores: true },
   // A lost disk can lose a key, but never revives one.
-  'api-keys': { noun: 'API key host', losses: 'all', attacks: ['document-forger'], endsAtReset: true },
+  'api-keys': { noun: 'API key host', losses: 'all', attacks: ['document-forger'] },
   accounts: { noun: 'gateway', losses: 'one', repairUs: SLOW_REPAIR_US },
   // A bridge that has lost a statement may sign another before it learns of the first.
   settlements: { noun: 'bridge', losses: 'none', attacks: ['document-forger', 'replaying-bridge'] },
@@ -96,6 +101,7 @@ export function keepersOf(scenario: ResolvedScenario): Keepers[] {
     if (pods.some(({ cluster }) => cluster === owner)) {
       add('pods', ['pod-host']);
       add('policies', ['pod-host']);
+      add('consents', ['pod-host']);
     }
     if (hasKeys) add('api-keys', ['gateway', 'index', 'pod-host']);
     if (economy !== undefined) add('accounts', ['gateway']);

@@ -2,13 +2,25 @@
 import type { Peer } from '../../../core/kernel/peers.ts';
 import type { Measures } from '../../people/operators/measures.ts';
 import type { OwnedPod } from '../../people/pods/owned-pod.ts';
+import type { Machine } from '../../world/machine.ts';
 import type { World } from '../../world/world.ts';
+import { wasRestored } from './history.ts';
+import { wasMajorityReset } from './orders.ts';
 
 /** The interval at which a sanction updates `activeUs`. */
 const TURN_US = 1_000_000;
 
 function sanctionsSince({ orders }: World, owner: Peer, sinceUs: number): Measures[] {
   return orders.measuresOn(owner).filter(({ activeUs }) => sinceUs <= activeUs + TURN_US);
+}
+
+/** Returns true if a node waits for its peers after a restore, or its cluster is closed after a restore or a reset (R6.1-14). */
+export function isClosedByRollback(world: World, { node, cluster }: Machine): boolean {
+  if (node.config.isClosed !== true) return false;
+  return (
+    wasMajorityReset(world, cluster) ||
+    world.machines.some((one) => one.cluster === cluster && wasRestored(one))
+  );
 }
 
 /** Returns true if some node may have held this person's account as locked since a time. */

@@ -1,10 +1,15 @@
-/** The consents and API keys that salvages have voided (R6.1-12), by the fault injector's own record. */
+/** The consents and API keys that salvages and rollbacks have voided (R6.1-12, R6.1-14). */
 import type { Machine } from '../../world/machine.ts';
 import type { World } from '../../world/world.ts';
 import { isInService, isSettled } from './settled.ts';
 
-/** Returns true if a node may treat a grant with this date as void. */
-export function mayBeVoid({ faults }: World, signedWallUs: number): boolean {
+/** Returns true if a node may treat a grant or an API key with this date as void. */
+export function mayBeVoid(
+  { faults, orders }: World,
+  signedWallUs: number,
+  kind: 'grants' | 'keys' = 'grants',
+): boolean {
+  if (signedWallUs <= orders.resubmissions.voidedWallUs(kind)) return true;
   return faults.salvages.some(({ wallUs }) => signedWallUs <= wallUs);
 }
 

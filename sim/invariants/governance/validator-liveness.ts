@@ -3,6 +3,7 @@ import { WALL_EPOCH_US } from '../../base/clocks.ts';
 import type { Machine } from '../../world/machine.ts';
 import type { World } from '../../world/world.ts';
 import { onceSettled } from '../fault-model/limits.ts';
+import { isClosedByRollback } from '../fault-model/restrictions.ts';
 import { healthyForUs, isSettled } from '../fault-model/settled.ts';
 import { SECOND_US } from '../support/node-conditions.ts';
 import { decidingNodes, EXTENDED, isAppointed, isFollowedBy, type Holding } from './decision-logs.ts';
@@ -39,6 +40,7 @@ export class ValidatorLivenessCheck extends InternalCheck {
         healthyForUs(world, machine) > 0 &&
         isFollowedBy(world, machine, scope) &&
         !isRemoved(world, machine) &&
+        !isClosedByRollback(world, machine) &&
         // A fork halts consensus until operators resolve it.
         documents.every(({ decision }) => decision?.entry.before !== chain.head);
       // A validator that is waiting for a date does not notice a clock jump immediately.

@@ -1,7 +1,10 @@
 /** Operators who reset a lost majority (R6.1-11): on a scenario's order, or in the recovery phase if status advises it. */
+import { isKeyHost } from '../../../core/economy/api-keys/hosts.ts';
 import { SECOND_US } from '../../../core/kernel/time.ts';
 import { majoritiesOf } from '../../../core/node/majorities.ts';
 import { READY } from '../../../core/node/node-state.ts';
+import { awaitedPeersOf } from '../../../core/rollback/reports.ts';
+import { rollbackStatusOf } from '../../../core/rollback/state.ts';
 import type { ResetMajority } from '../../../core/schema/host-sets.ts';
 import { RESET_MAJORITY } from '../../../core/schema/kinds.ts';
 import { mayHaveApiKeys } from '../../invariants/fault-model/limits.ts';
@@ -26,8 +29,9 @@ export class MajorityResets implements Actor {
 
   start(): void {
     const { scenario } = this.world;
-    const { calm, clusters, pods = [] } = scenario;
-    const hasData = pods.length > 0 || mayHaveApiKeys(scenario);
+    const { calm, clusters, faults, pods = [] } = scenario;
+    const hasData =
+      pods.length > 0 || mayHaveApiKeys(scenario) || faults.some(({ kind }) => kind === 'restore');
     if (!calm?.settled || !hasData) return;
     for (const cluster of clusters.keys()) if (this.world.owns({ cluster })) this.plan(cluster, calm.fromUs!);
   }
@@ -35,6 +39,7 @@ export class MajorityResets implements Actor {
   order(machine: Machine): void {
     const order: ResetMajority = { isPreview: false };
     this.clusters.add(machine.cluster);
+    this.world.orders.resubmissions.watch(machine.cluster);
     this.world.operators.orderLocally(machine, RESET_MAJORITY, order);
   }
 
@@ -53,7 +58,7 @@ export class MajorityResets implements Actor {
     this.plan(cluster, nowUs + POLL_US);
   }
 
-  /** Returns true if a node lacks a majority, and waits for no host that will come back. */
+  /** Returns true if a node lacks a majority or the records of its peers, and waits for no host that will come back. */
   private isStuck(machine: Machine, healed: readonly Machine[]): boolean {
     const { node, isUp } = machine;
     if (!isUp || node.phase !== READY) return false;
@@ -62,7 +67,10 @@ export class MajorityResets implements Actor {
       healed.some(({ peer }) => identities.idOf(peer) === node.pure.idOf(host));
     const { podHosts, keyHosts } = majoritiesOf(node, stepper.clockOf(machine)) ?? {};
     const shortfalls = [podHosts, keyHosts].flatMap((state) => state?.shortfall ?? []);
-    return shortfalls.length > 0 && !shortfalls.some(({ silent }) => silent.some(isHealed));
+    const isWaiting = isKeyHost(node) && rollbackStatusOf(node)?.state === 'waiting';
+    const peers = isWaiting ? awaitedPeersOf(node, stepper.clockOf(machine)) : [];
+    const awaited = [...peers, ...shortfalls.flatMap(({ silent }) => silent)];
+    return (isWaiting || shortfalls.length > 0) && !awaited.some(isHealed);
   }
 
   private plan(cluster: number, atUs: number): void {

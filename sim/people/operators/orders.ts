@@ -18,6 +18,7 @@ import { supplyDocuments } from './supplied-documents.ts';
 import { VouchSubmitter } from './vouchers.ts';
 import { isStanding, receiptFrom, type Receipt } from '../base/receipt.ts';
 import { READY } from '../../../core/node/node-state.ts';
+import { Resubmissions } from './resubmissions.ts';
 import { MajorityResets } from './majority-resets.ts';
 import { AccountChange } from './account-changes.ts';
 import type { Measures } from './measures.ts';
@@ -44,6 +45,7 @@ export class Orders implements Actor {
   readonly counts = new Map<string, number>();
   readonly keyOwners: KeyOwners;
   readonly majorityResets: MajorityResets;
+  readonly resubmissions: Resubmissions;
   /** The sanctions that have begun, by task. */
   readonly sanctions = new Map<number, Sanction>();
   readonly accountChanges = new Map<number, AccountChange>();
@@ -60,6 +62,7 @@ export class Orders implements Actor {
     this.world = world;
     this.keyOwners = new KeyOwners(world);
     this.majorityResets = new MajorityResets(world);
+    this.resubmissions = new Resubmissions(world);
     const { orders = [], vouches = [] } = world.scenario;
     this.hasSanctions = orders.some(({ kind }) =>
       ['lockOwners', 'erasePods', 'sparePods', 'changeAccount'].includes(kind),

@@ -282,6 +282,13 @@ export class PodOwners implements Population {
     return request;
   }
 
+  /** Makes the owner send the pod's latest policy again, after its cluster has lost records. */
+  resubmitPolicy(pod: OwnedPod): void {
+    const { open } = pod;
+    this.ask(pod, 'rule', pod.owner, true, null, 0);
+    pod.open = open;
+  }
+
   /** Makes a person read or write each of their pods that is in use and has no open request. */
   tryAgain(person: Peer, act: 'read' | 'write'): void {
     for (const pod of this.pods)
@@ -309,7 +316,7 @@ export class PodOwners implements Population {
     const own = this.byPerson.get(person)!.requests;
     const personKey = this.world.keyOf(person);
     const isProbe = gateway !== undefined;
-    if (aim === 'rule' && pod.policies[pod.policies.length - 1].inForceUs < Infinity) {
+    if (aim === 'rule' && !isProbe && pod.policies[pod.policies.length - 1].inForceUs < Infinity) {
       const { policies } = group.pods;
       this.addPolicy(pod, policies[pod.policies.length % policies.length]);
     }

@@ -124,7 +124,7 @@ export class MeasuredCluster extends Rig {
     return nameOfDocument(this.cast, document);
   }
 
-  private sign(fields: EntryTerms, signers: readonly string[]): LedgerDocument {
+  sign(fields: EntryTerms, signers: readonly string[]): LedgerDocument {
     const terms = { genesis: genesisHash(this.cast, this.node('front').config.genesis), ...fields };
     const hash = this.nameOf({ ...terms, signatures: [] });
     const signatures = signers.map((name) => ({

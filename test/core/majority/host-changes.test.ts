@@ -80,7 +80,8 @@ describe('majorities while the hosts change', () => {
     ]);
     expect(cluster.reset(second).body).to.deep.equal({ podHosts: 1, keyHosts: null });
     cluster.wait(10);
-    expect(accessAt(cluster, first)).to.deep.equal(GRANTED);
+    expect(cluster.isLeased(first)).to.equal(true);
+    expect(accessAt(cluster, first), 'only grants are void').to.deep.equal({ pod: false, key: true });
   });
 
   it('R6.1-11: nothing moves to another region after the disk that broke ties is lost', () => {
@@ -168,23 +169,25 @@ describe('the order to reset a majority', () => {
   const logged = ({ notes }: HostCluster) =>
     notes.filter(({ body }) => (body as Noted).note === NOTE_POD_OVERRIDE);
 
-  it('R6.1-11: is logged, covers API keys, and holds after a restart', () => {
+  it('R6.1-11: is logged, voids earlier grants and API keys, and holds after a restart', () => {
     const cluster = withStaleHost();
     expect(cluster.reset(first).body).to.deep.equal({ podHosts: 2, keyHosts: 2 });
     expect(logged(cluster)).to.have.length(2);
     cluster.wait(1);
     cluster.restart(first);
     cluster.wait(10);
-    expect(accessAt(cluster, first)).to.deep.equal(GRANTED);
-  });
-
-  it('R6.1-11: keeps the revocations that owners repeated while there was no majority', () => {
-    const cluster = withStaleHost();
-    expect([cluster.unshare(first), cluster.revokeKey(first)]).to.deep.equal([false, false]);
-    cluster.reset(first);
-    cluster.wait(5);
     expect(cluster.isLeased(first)).to.equal(true);
     expect(accessAt(cluster, first)).to.deep.equal(REFUSING);
+    expect(cluster.createKey(first) && cluster.acceptsKey(first)).to.equal(true);
+  });
+
+  it('R6.1-11: keeps the policies that owners repeated while there was no majority', () => {
+    const cluster = withStaleHost();
+    expect(cluster.setPolicy(first, 2)).to.equal(false);
+    cluster.reset(first);
+    cluster.wait(5);
+    const { policy } = cluster.node(first).pods!.entries.get(cluster.ann.podId())!.metadata;
+    expect(policy!.terms.version).to.equal(2);
   });
 
   it('R6.1-11: makes returning hosts catch up, and restores their revocations', () => {

@@ -10,6 +10,7 @@ import { genesisHash } from '../../../core/trust/genesis.ts';
 import { signWithdrawal } from '../../../sim/people/consent/signed-consent.ts';
 import { PodOwner, signConsent, signPolicy } from '../../support/pods.ts';
 import { envelopeOf, Rig, SECOND_US } from '../../support/rig.ts';
+import { resubmit, stateOf } from '../rollback/restores.ts';
 
 export const NAMES = ['a', 'b', 'c', 'd', 'e'];
 const OPERATOR = 'operator 1 of town';
@@ -127,8 +128,11 @@ export class HostCluster extends Rig {
     for (const other of this.running) this.supplyBoard(other);
   }
 
+  /** Gives the order, and lets the operator open the cluster again. */
   reset(at: string, isPreview = false, from = OPERATOR) {
-    return this.tell(at, kinds.RESET_MAJORITY, { isPreview }, from)!;
+    const reply = this.tell(at, kinds.RESET_MAJORITY, { isPreview }, from)!;
+    if (stateOf(this, at) === 'closed') resubmit(this, at, OPERATOR);
+    return reply;
   }
 
   /** These four return true if the change was confirmed. */

@@ -103,7 +103,7 @@ export class KeyLimitsCheck extends InternalCheck {
     if (revocation !== null && !isRevoking) return 'has a revocation that the owner never signed';
     const hasVoided = grant.issuedWallUs <= (gateway.node.config.voidedKeysWallUs ?? 0);
     const refusals = {
-      revoked: revocation !== null || (hasVoided && mayBeVoid(world, grant.issuedWallUs)),
+      revoked: revocation !== null || (hasVoided && mayBeVoid(world, grant.issuedWallUs, 'keys')),
       expired: world.stepper.clockOf(gateway).wallUs >= grant.untilWallUs,
       'no-account':
         !gateway.node.config.genesis.operators.includes(ownPeerOf(world, gateway, grant.owner)) &&

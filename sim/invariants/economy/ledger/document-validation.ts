@@ -6,6 +6,7 @@ import type { Machine } from '../../../world/machine.ts';
 import type { World } from '../../../world/world.ts';
 import { hasLostPart } from '../../fault-model/history.ts';
 import { ALWAYS } from '../../fault-model/limits.ts';
+import { isClosedByRollback } from '../../fault-model/restrictions.ts';
 import { ADOPTED_TARIFF } from '../../governance/decision-logs.ts';
 import { InternalCheck, type Handled, type Sent } from '../../support/invariant.ts';
 import { KnownAccounts, type EffectiveTariff } from '../support/accounts.ts';
@@ -52,9 +53,12 @@ export class LedgerDocumentValidationCheck extends InternalCheck {
     const { documents } = envelope.body;
     const locked = lockedTariffsOf(world, machine);
     const tariffs = this.accounts.tariffsOf(world, machine).filter(({ tariff }) => !locked.includes(tariff));
+    // A closed node refuses a whole batch if one of its documents must wait.
+    const isMixed = isClosedByRollback(world, machine) && documents.some(({ kind }) => kind !== 'lock');
     const expected = documents.map((document) => {
       // Resubmitting a stored document succeeds.
-      if (findHeld(machine, document) !== undefined) return '';
+      if (findHeld(machine, document) !== undefined) return isMixed ? null : '';
+      if (isMixed) return document.kind === 'lock' ? null : 'the cluster is closed';
       const error = check(world, machine, document, tariffs);
       if (error === '' && document.kind === 'tariff')
         tariffs.push({ tariff: document, fromWallUs: document.fromWallUs });

@@ -23,7 +23,7 @@ const MARGIN_US = 1_100_000;
  */
 export class PodConsentRequiredCheck extends Guarantee {
   readonly name = 'access-consented';
-  readonly holds = withinModel('policies');
+  readonly holds = withinModel('consents');
   override readonly subject = 'pods';
   readonly promise =
     'a pod reaches another person or a model only while its owner’s consent is both understood and authorised, and never after a confirmed withdrawal or a salvage';

@@ -35,7 +35,7 @@ interface Served {
 /** Checks that an owner's changes wait until no model may still start on an already fetched pod (R6.2-4). */
 export class RevocationDelayCheck extends InternalCheck {
   readonly name = 'revocation-delay';
-  readonly holds = withinModel('policies');
+  readonly holds = withinModel('consents');
   override readonly subject = 'pods';
   readonly promise =
     'a deletion, policy, withdrawal or veto is confirmed only once no model may still start on data that any host served before it';
