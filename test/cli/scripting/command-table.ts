@@ -143,7 +143,7 @@ const TABLE: readonly Classified[] = [
     output: 'acts',
     commands: {
       ...withArguments('', 'zoom, tables, shrink, live, recover, pod pack, cluster found'),
-      ...withArguments('', 'init, backup, restore, acknowledge-restore, salvage', 'node'),
+      ...withArguments('', 'init, backup, restore, acknowledge-restore, confirm-move, salvage', 'node'),
     },
   },
 ];

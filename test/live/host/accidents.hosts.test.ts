@@ -31,18 +31,15 @@ describe('a node whose folder is copied', function () {
 
   after(() => hosts.close());
 
-  it('reports the API keys that it refuses after a move, until they are replaced', async () => {
+  it('keeps its API keys after a confirmed move', async () => {
     first = await hosts.init('first', 'gateway,index,compute', '--model', `${MODEL}=built-in`);
     town = await hosts.form('town', [first]);
-    apiKey = (await asOwner('key', 'create', 'old')).out.trim();
+    apiKey = (await asOwner('key', 'create', 'old', '--rate', '6000')).out.trim();
     await first.stop();
     cpSync(first.folder, `${first.folder}-moved`, { recursive: true });
     first.folder += '-moved';
+    await must('node', 'confirm-move', first.folder, '--yes');
     await first.start().until(true);
-    await answers(first, 503);
-    expect(await problemsAt(first)).to.include('refuses 1 API key. Its folder is new, moved or restored');
-    await asOwner('key', 'revoke', 'old');
-    apiKey = (await asOwner('key', 'create', 'new', '--rate', '6000')).out.trim();
     await answers(first, 200);
     expect(await problemsAt(first)).not.to.include('API key');
   });

@@ -4,9 +4,6 @@ import { expect } from 'chai';
 import { statusOf } from '../../../live/host/status.ts';
 import { cli, eventually, Hosts, must, type Host } from '../hosts.ts';
 
-const ENTRIES = 'locks, blocks, closures, refunds and payments';
-const NOTICES = 'Cancelled erasure notices return';
-
 describe('the note about a restore', () => {
   const hosts = new Hosts();
   after(() => hosts.close());
@@ -21,19 +18,21 @@ describe('the note about a restore', () => {
     rmSync(host.folder, { recursive: true });
     const { output } = await must('node', 'restore', archive, host.folder, '--passphrase-file', secret);
     const date = /as it was at (\S+)\./.exec(output)![1];
-    expect(output).to.include(`the backup is from ${date}`).and.include(ENTRIES).and.include(NOTICES);
+    expect(output).to.include(`the backup is from ${date}`).and.include('later files are lost');
     return date;
   }
 
-  it('names the undone entries and each date until it is acknowledged, and leaves the exit code alone', async () => {
+  it('names each date until it is acknowledged, and leaves the exit code alone', async () => {
     const host = await hosts.init('paris', 'gateway,index');
-    await hosts.form('town', [host]);
+    const { keys } = await hosts.form('town', [host]);
     const first = await backUpAndRestore(host);
     const second = await backUpAndRestore(host);
     host.start();
-    const { output } = await eventually('exit code 0', () => must('node', 'status', host.folder));
-    expect(output).to.include(ENTRIES).and.include(first).and.include(second);
-    expect(output).to.include(NOTICES).and.include('deletions are undone');
+    const { output } = await eventually('exit code 0', async () => {
+      await must('ledger', 'accounts', '--key', keys[0], ...host.gateway);
+      return must('node', 'status', host.folder);
+    });
+    expect(output).to.include('later files are missing').and.include(first).and.include(second);
     await must('node', 'acknowledge-restore', host.folder);
     expect((await statusOf(host.folder)).notes).to.deep.equal([]);
     expect((await must('node', 'acknowledge-restore', host.folder)).output).to.include('Nothing changed');

@@ -68,8 +68,8 @@ export class Operators {
     const { pilot } = this;
     const words = command.match(/"[^"]*"|\S+/g)!.map((word) => word.replaceAll('"', ''));
     if (command.startsWith('cluster invite')) return pilot.addNode((await must(...words)).out);
-    // A reset after an acknowledged restore leaves a new note.
-    if (words[1] !== 'acknowledge-restore') this.done.add(command);
+    // A reset closes the cluster again, even if it has just opened after a restore.
+    if (command !== 'ledger accounts') this.done.add(command);
     if (words[0] === 'node') return this.run(words);
     if (command === 'key revoke') return void (await pilot.asMember('uma', ...words, 'laptop'));
     for (const key of this.chooseKeys(text, words[0]))

@@ -19,7 +19,7 @@ export async function runRow(pilot: Pilot, { gone, restored }: Loss): Promise<vo
     });
     if (restored.length === 0) await checkOneProblem(pilot, gone);
     await operators.recover();
-    checkResetNote(operators.transcript.join('\n'));
+    checkResetCloses(operators.transcript.join('\n'));
     await checkFiles(pilot, gone);
     await checkBooks(pilot);
     await pilot.asMember('uma', 'key', 'create', 'phone', '--region', 'eu');
@@ -45,9 +45,9 @@ async function checkOneProblem(pilot: Pilot, gone: readonly string[]): Promise<v
   });
 }
 
-function checkResetNote(transcript: string): void {
+function checkResetCloses(transcript: string): void {
   if (!transcript.includes('The majority was reset, and')) return;
-  expect(transcript).to.match(/note: The (majority was reset|node was restored).*locks, blocks/);
+  expect(transcript).to.match(/The majority was reset, and.*The cluster has lost records, and is closed/s);
 }
 
 async function checkFiles(pilot: Pilot, gone: readonly string[]): Promise<void> {
