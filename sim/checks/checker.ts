@@ -1,3 +1,4 @@
+import { isSentToClosedNode } from '../invariants/fault-model/restrictions.ts';
 import type { Envelope } from '../../core/kernel/envelope.ts';
 import * as kinds from '../../core/schema/kinds.ts';
 import { NOISE_BOOT } from '../adversaries/behaviour.ts';
@@ -139,7 +140,8 @@ export class Checker implements Watcher {
       this.disks.note(world.machines[envelope.to], envelope.body.entries);
     if (kind === kinds.REFUSED) this.coverage.onRefused(envelope.body);
     if (world.scenario.pods !== undefined) hostViews.onHandled(world, envelope);
-    this.dispatch.handled[kind](this.checks, world, envelope, cause);
+    if (!isSentToClosedNode(world, envelope))
+      this.dispatch.handled[kind](this.checks, world, envelope, cause);
   }
 
   onSent(world: World, envelope: Envelope): void {
