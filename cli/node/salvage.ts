@@ -55,12 +55,13 @@ function printSalvage({ loss, records, pods, voidsAccess }: Salvage, isDone: boo
   if (voidsAccess || 'usage' in loss) printLine('\nThese may be missing:');
   if ('usage' in loss) printLine('  - Usage records, so bills may be too low.');
   if (!voidsAccess) return;
-  printLine('  - Payments, and changes to accounts. Compare the ledger with your own books.');
-  printLine(
-    '  - Deletions and changes of policy, so older regions and retention periods may apply again. Ask the owners to check their pods.',
-  );
-  printLine('  - Votes, decisions, trust rulings and published models. Repeat those that are gone.');
+  printLine("  - Payments, and changes to accounts, until the operators' key folders resubmit them.");
+  printLine("  - Deletions and changes of policy, until the owners' clients resubmit them.");
+  printLine('  - Votes, trust rulings and published models. Repeat those that are gone.');
   printLine('  - Revocations of grants and API keys.');
   printLine(`\nAll earlier grants and API keys ${isDone ? 'are now' : 'would become'} void.`);
   printLine('Owners can read their pods, but must share them again and create new keys.');
+  printLine(
+    'Unless another node has the lost records, the cluster then stays closed until every operator has run a command, such as `watershed ledger accounts`.',
+  );
 }

@@ -16,6 +16,7 @@ import {
 } from '../compat/samples.ts';
 import { eventually } from '../live/hosts.ts';
 import { PROTOCOL } from '../../core/node/version.ts';
+import { openByOrder } from '../live/support/reopen.ts';
 
 for (const commit of COMMITS.filter((one) => hasSample(one, 'kept/accounts.tar.gz')))
   describe(`the stored accounts of release ${commit}`, function () {
@@ -34,9 +35,10 @@ for (const commit of COMMITS.filter((one) => hasSample(one, 'kept/accounts.tar.g
     const read = (name: string) => readFileSync(join(cwd, name), 'utf8');
     const readShared = (name: string) => `pod read ${read(`grant-${name}.txt`)} --owner rita`;
 
-    async function start(): Promise<void> {
+    async function start(isRestored = false): Promise<void> {
       daemon = CURRENT.start('node start bergen', { cwd });
       await daemon.waitFor(READY);
+      if (isRestored) await openByOrder(join(cwd, 'bergen'));
       if (isRenewalDue) await must('trust attest bergen --level verified');
     }
 
@@ -133,7 +135,7 @@ for (const commit of COMMITS.filter((one) => hasSample(one, 'kept/accounts.tar.g
       damage('bergen.backup', 4_096);
       damage('bergen.keys', 1);
       await must(`node restore bergen.backup bergen ${SECRETS}`);
-      await start();
+      await start(true);
       await expectPhotos('restored');
     });
 

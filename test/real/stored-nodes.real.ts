@@ -24,6 +24,7 @@ import {
   LATEST,
 } from '../compat/samples.ts';
 import { eventually } from '../live/hosts.ts';
+import { openByOrder } from '../live/support/reopen.ts';
 
 const NODES = ['paris', 'lyon', 'berlin'];
 /** The stored pilot's ports are fixed, because its documents name them. */
@@ -292,9 +293,10 @@ for (const commit of COMMITS.filter((one) => hasSample(one, 'kept/files.tar.gz')
     const read = (name: string) => readFileSync(join(cwd, name), 'utf8');
     const countTo = (length: number): string => Array.from({ length }, (_, i) => `${i + 1}\n`).join('');
 
-    async function start(): Promise<void> {
+    async function start(isRestored = false): Promise<void> {
       daemon = CURRENT.start('node start porto', { cwd });
       await daemon.waitFor(READY);
+      if (isRestored) await openByOrder(join(cwd, 'porto'));
       if (isRenewalDue) await must('trust attest porto --level verified');
     }
 
@@ -354,7 +356,7 @@ for (const commit of COMMITS.filter((one) => hasSample(one, 'kept/files.tar.gz')
       await daemon!.stop('SIGKILL');
       renameSync(join(cwd, 'porto'), join(cwd, 'lost'));
       await must('node restore porto.backup porto --pod-keys porto.keys --passphrase-file passphrase.txt');
-      await start();
+      await start(true);
       await expectEncryptedPods();
     });
   });

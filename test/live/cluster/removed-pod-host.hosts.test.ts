@@ -3,6 +3,7 @@ import { expect } from 'chai';
 import { readIdentity } from '../../../live/base/identity.ts';
 import { statusOf } from '../../../live/host/status.ts';
 import { admit, cli, eventually, Hosts, must, type Ran } from '../hosts.ts';
+import { resubmitAt } from '../support/reopen.ts';
 
 describe('a cluster whose operator has removed a pod host', function () {
   this.timeout(300_000);
@@ -114,6 +115,7 @@ describe('a cluster whose operator has removed a pod host', function () {
     ).to.include('no-eligible-host');
 
     await must('node', 'reset-majority', gate.folder, '--yes');
+    await resubmitAt(gate, cluster.keys);
     const { output: placed } = await eventually('a policy that the removed host cannot confirm', () =>
       must('pod', 'policy', 'letters', '--allow', 'eu', ...owner),
     );

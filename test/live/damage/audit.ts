@@ -2,18 +2,16 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { expect } from 'chai';
 import { statusOf } from '../../../live/host/status.ts';
-import { WAIT_MS, type Asset, type Pilot, type Revoked } from './pilot.ts';
-
-/** The warnings that excuse an undone revocation on a sole host. No warning excuses an API key. */
-const UNDONE: Partial<Record<Revoked, RegExp>> = { 'revoked grant': /revocations[^.]* are undone/ };
+import { WAIT_MS, type Asset, type Pilot } from './pilot.ts';
 
 /** Returns the words that report an asset's loss. */
 function reportOf(asset: Asset): RegExp {
   if (asset === 'payments') return /may be missing:.* Payments/;
   if (asset === 'receipts')
     return /Usage records, so|may lack usage records|bills may be incomplete|changes to accounts/;
-  if (asset === 'API key') return /API keys (are|from before)|refuses \d+ API key/;
-  if (asset === 'grant') return new RegExp(`grants and API keys are (now )?void|${reportOf('pod 1').source}`);
+  if (asset === 'API key') return /API keys are|voids earlier grants and API keys|refuses \d+ API key/;
+  if (asset === 'grant')
+    return new RegExp(`grants and API keys are (now )?void|voids earlier grants|${reportOf('pod 1').source}`);
   if (asset.startsWith('model ')) return new RegExp(`${asset.slice(6)}|published models`);
   return new RegExp(`${asset} of |no key file was given|Lost, because|in data: `);
 }
@@ -27,11 +25,10 @@ export async function readProblems({ victim }: Pilot): Promise<string> {
     .join('');
 }
 
-export async function checkRevocations(pilot: Pilot, reported: string): Promise<void> {
-  const checks = [...pilot.revoked].map(async ([name, works]) => {
-    const isExcused = pilot.nodes.length === 1 && UNDONE[name]?.test(reported) === true;
-    if (!isExcused) expect(await works(), `the ${name} works again`).to.equal(false);
-  });
+export async function checkRevocations(pilot: Pilot): Promise<void> {
+  const checks = [...pilot.revoked].map(async ([name, works]) =>
+    expect(await works(), `the ${name} works again`).to.equal(false),
+  );
   await Promise.all(checks);
 }
 
@@ -40,7 +37,7 @@ export async function audit(pilot: Pilot, mayLose: RegExp | undefined, reported:
   const pending = new Map(pilot.assets);
   for (const endMs = Date.now() + WAIT_MS; pending.size > 0; await sleep(200)) {
     const probes = [...pending].map(async ([name, works]) => (await works()) && pending.delete(name));
-    await Promise.all([...probes, checkRevocations(pilot, reported)]);
+    await Promise.all([...probes, checkRevocations(pilot)]);
     if (pending.size === 0) break;
     const reports = `${reported}\n${await readProblems(pilot)}`;
     for (const name of pending.keys())
@@ -48,5 +45,5 @@ export async function audit(pilot: Pilot, mayLose: RegExp | undefined, reported:
     if (Date.now() > endMs) expect([...pending.keys()].join(), `lost, after ${reports}`).to.equal('');
   }
   // A node that is still starting refuses everything, so only this last check is conclusive.
-  await checkRevocations(pilot, reported);
+  await checkRevocations(pilot);
 }

@@ -2,7 +2,7 @@
 import { existsSync, readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect } from 'chai';
-import { cli, eventually } from '../hosts.ts';
+import { cli, eventually, must } from '../hosts.ts';
 import { reportOf } from '../support/pod-cluster.ts';
 import { audit, checkRevocations, readProblems } from './audit.ts';
 import { damage, FAULTS, type Fault } from './faults.ts';
@@ -10,6 +10,7 @@ import { Pilot, WAIT_MS } from './pilot.ts';
 import { listFiles, Snapshot } from './snapshot.ts';
 import { BACKUP_FILES, NODE_FILES, type FileKind } from './table.ts';
 import { itLong } from '../../support/long.ts';
+import { resubmitAt } from '../support/reopen.ts';
 
 /** The suffix of a file that is being replaced. It counts as the kind that it will become. */
 const DRAFT = /(\.\d+-\d+)?\.(new|erasing)(?=(-lock)?$)/;
@@ -51,8 +52,9 @@ export function describeRows(size: 1 | 3, sample: readonly string[]): void {
           ...options,
         );
         await victim.start().until(true);
+        await resubmitAt(victim, [pilot.hosts.key('town-1')]);
         await audit(pilot, /grant|API key/, output);
-        await checkRevocations(pilot, '');
+        await checkRevocations(pilot);
       });
   });
 }
@@ -87,6 +89,7 @@ class Row {
     await (BACKUP_FILES.includes(kind) ? this.restore(kind, fault) : this.damageNode(kind, fault));
     for (const peer of pilot.nodes.slice(1)) peer.start();
     await this.recover();
+    if (this.isSole) await this.reopen();
     const mayLose = kind.after ? kind.after.mayLose?.['flipped bit'] : kind.mayLose?.[fault];
     await audit(pilot, this.isSole ? mayLose : kind.mayLoseWithPeers?.[fault], this.reported);
     if (!this.isSole) {
@@ -110,7 +113,7 @@ class Row {
     if (await this.start()) {
       // Requests make the node notice what is missing.
       await Promise.all([...this.pilot.assets.values()].map((works) => works()));
-      await checkRevocations(this.pilot, this.reported);
+      await checkRevocations(this.pilot);
     }
     await this.pilot.kill();
     mount();
@@ -137,12 +140,23 @@ class Row {
     else if (!(await restore('newest.backup'))) await restore('newest.backup', '--salvage');
   }
 
+  /** A restore or a salvage closes a sole host. Nothing revoked may work before its operator has resubmitted either. */
+  private async reopen(): Promise<void> {
+    await checkRevocations(this.pilot);
+    await resubmitAt(this.pilot.victim, [this.pilot.hosts.key('town-1')]);
+  }
+
   /** Starts the victim. Only a sole host may need its operator. */
   private async recover(): Promise<void> {
-    const isRunning = await this.start();
+    let isRunning = await this.start();
+    // Without its marker, the log looks like a copy.
+    if (!isRunning && this.pilot.victim.log.includes('node confirm-move')) {
+      await must('node', 'confirm-move', this.folder, '--yes');
+      isRunning = await this.start();
+    }
     if (!this.isSole) return void expect(isRunning, 'the node runs').to.equal(true);
     if (isRunning && !(await readProblems(this.pilot)).includes('node salvage')) return;
-    if (isRunning) await checkRevocations(this.pilot, this.reported);
+    if (isRunning) await checkRevocations(this.pilot);
     await this.salvage();
     expect(await this.start(), 'the salvaged node runs').to.equal(true);
   }

@@ -34,8 +34,8 @@ const MODEL = ifDestroyed(/published/);
 const HUB_MODEL = ifDestroyed(/hub/);
 /** A salvage voids grants and API keys. */
 const ACCESS = /grant|API key/;
-/** A sole host refuses its earlier API keys after any restore. */
-const RESTORED: Losses = { ...ifDestroyed(/API key/), 'late mount': /API key/ };
+/** So does any restore of a sole host. */
+const RESTORED: Losses = { ...ifDestroyed(ACCESS), 'late mount': ACCESS };
 const ENCRYPTED = /pod [135]|grant|API key/;
 
 const LOG: FileKind = {
@@ -58,7 +58,7 @@ export const NODE_FILES: readonly FileKind[] = [
   { name: 'pod chunks', path: /^contents\/[0-9a-f]{64}-[0-9a-f]{64}$/, mayLose: PODS },
   { name: 'pod keys', path: /^keys\/[0-9a-f]{64}-[0-9a-f]+$/, mayLose: PODS },
   { name: 'model blobs', path: /^contents\/[0-9a-f]{64}$/, mayLose: MODEL, mayLoseWithPeers: MODEL },
-  { name: 'log marker', path: /^records\.log\.here$/, mayLose: RESTORED },
+  { name: 'log marker', path: /^records\.log\.here$/ },
   { name: 'log length', path: /^records\.length$/ },
   { name: 'usage commits', path: /^usage\.commits$/ },
   { name: 'node key', path: /^key\.pem$/ },

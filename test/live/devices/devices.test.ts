@@ -149,7 +149,7 @@ describe('the devices of a live node', function () {
       }
     });
 
-    it('R4-3: detects a restored backup, and discards its stale node record', async () => {
+    it('R4-3: detects a restored backup, and discards its stale node record and marks it', async () => {
       const membership = {
         key: 'membership',
         record: recordOf({ membership: { incarnation: 3, known: [] } }),
@@ -163,7 +163,10 @@ describe('the devices of a live node', function () {
       expect(putBack).to.equal(0);
       renameSync(backup, path());
       const again = await load(open());
-      expect([again.corrupt, again.entries.map(({ key }) => key)]).to.deep.equal([[], ['membership']]);
+      expect([again.corrupt, again.entries.map(({ key }) => key)]).to.deep.equal([
+        [],
+        ['membership', 'rollback/mark'],
+      ]);
       expect(putBack).to.equal(1);
       await store(open(), write('node', 1));
       expect(versions(await load(open()))).to.include('node 1');

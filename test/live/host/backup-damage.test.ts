@@ -134,7 +134,7 @@ describe('a damaged backup', function () {
       const { code, output } = await restore();
       expect(code, output).to.equal(0);
       expect(output).to.match(/key file is damaged, but nothing.*backup is damaged, but nothing/);
-      expect(output).to.match(/warning: .*revocations.* are undone.*node salvage \S+ --yes/);
+      expect(output).to.match(/later files are lost.*voids earlier grants and API keys/);
       expect((await run('backup ~/restored ~/keys --force')).output).to.contain('is a key file');
       expect((await run('backup ~/restored ~/next --pod-keys ~/keys')).code).to.equal(0);
       expect((await readKeyFile(at('keys'), passphrase)).condition).to.equal('intact');

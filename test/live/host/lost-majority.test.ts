@@ -7,6 +7,7 @@ import { isCounted } from '../../../sim/invariants/support/host-sets.ts';
 import { statusOf } from '../../../live/host/status.ts';
 import { cli, eventually, Hosts, must } from '../hosts.ts';
 import { describeLong } from '../../support/long.ts';
+import { resubmitAt } from '../support/reopen.ts';
 
 describeLong('a pilot that has lost two of three hosts', function () {
   this.timeout(240_000);
@@ -53,7 +54,7 @@ describeLong('a pilot that has lost two of three hosts', function () {
     for (const { message, remedy } of await lacking()) {
       expect(message).to.include('town/lyon').and.include('town/nice');
       expect(remedy).to.include('only the role `compute`');
-      expect(remedy).to.match(/may undo revocations.*: watershed node reset-majority \S+paris$/);
+      expect(remedy).to.match(/voids earlier grants or API keys.*: watershed node reset-majority \S+paris$/);
     }
     await asOwner('pod', 'read', 'note', '--out', `${file}.read`);
     expect(readFileSync(`${file}.read`, 'utf8')).to.equal('by the river');
@@ -63,6 +64,7 @@ describeLong('a pilot that has lost two of three hosts', function () {
     expect(preview.output).to.match(/2 pod hosts[^]*2 key hosts[^]*Nothing has changed/);
     expect(await lacking()).to.have.length(2);
     await must('node', 'reset-majority', paris.folder, '--yes');
+    await resubmitAt(paris, keys);
     await asOwner('pod', 'unshare', 'note');
     await asOwner('key', 'create', 'after', '--region', 'eu');
     expect(await lacking()).to.deep.equal([]);

@@ -7,6 +7,7 @@ import { readIdentity } from '../../../live/base/identity.ts';
 import { findLosses } from '../../../live/devices/loss.ts';
 import { callAdmin } from '../../../live/folder/admin-socket.ts';
 import { admit, cli, eventually, Hosts, must, type Cluster, type Host } from '../hosts.ts';
+import { resubmitAt } from '../support/reopen.ts';
 
 const ROLES = 'gateway,index,pod-host';
 
@@ -51,7 +52,8 @@ describe('R6.1-12: a node that loses records', function () {
     expect((await cli('node', 'salvage', lyon.folder)).code).to.equal(1);
     expect(readFileSync(logOf(lyon))).to.deep.equal(damaged);
     expect((await must('node', 'salvage', lyon.folder, '--yes')).output).to.include('1 of 1 pod');
-    await patiently(lyon.start(), 'pod', 'read', 'diary', '--out', join(hosts.root, 'read'));
+    await resubmitAt(lyon.start(), cluster.keys);
+    await patiently(lyon, 'pod', 'read', 'diary', '--out', join(hosts.root, 'read'));
     expect(readFileSync(join(hosts.root, 'read'), 'utf8')).to.equal('Dear diary');
     expect((await cli('node', 'salvage', lyon.folder, '--yes')).output).to.include('stop the node first');
   });

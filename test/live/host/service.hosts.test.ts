@@ -10,6 +10,7 @@ import { writeModel } from '../support/model-cluster.ts';
 import { isCounted } from '../../../core/majority/host-set.ts';
 import { LiveIds } from '../../../live/base/identity.ts';
 import { readLog } from '../../../live/cluster/stored-authority.ts';
+import { resubmitAt } from '../support/reopen.ts';
 
 const MODEL = 'town/chat';
 const as = ({ hosts, keys }: Cluster, flag = '--key'): string[] => [flag, keys[0], ...hosts[0].gateway];
@@ -168,6 +169,7 @@ describe('node status in a cluster that fails its members', function () {
       expect((await reports(paris, /town\/lyon at/)).remedy).to.contain('node reset-majority'),
     );
     await must('node', 'reset-majority', paris.folder, '--yes');
+    await resubmitAt(paris, town.keys);
     await eventually('the removal', async () => follow(town, await reports(paris, /town\/lyon at/)));
     await isHealthy(paris);
   });

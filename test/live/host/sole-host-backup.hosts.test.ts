@@ -8,6 +8,7 @@ import { expect } from 'chai';
 import { Guide } from '../../real/pilot/guide.ts';
 import { cli, eventually, Hosts, must, type Host } from '../hosts.ts';
 import { AgedGateway } from '../support/aged-gateway.ts';
+import { resubmitAt } from '../support/reopen.ts';
 
 const WAIT_MS = 300_000;
 
@@ -37,7 +38,7 @@ describe("a sole host whose operator follows the guide's backup routine", functi
     await lyon.stop('SIGKILL');
     rmSync(lyon.folder, { recursive: true });
     const output = await shell([lineWith('node restore')], { ARCHIVE });
-    lyon.start();
+    await resubmitAt(lyon.start(), [hosts.key('town-1')]);
     return output;
   }
 

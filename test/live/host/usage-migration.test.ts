@@ -7,6 +7,7 @@ import { replayJournal } from '../../../live/node/replay.ts';
 import { AgedGateway } from '../support/aged-gateway.ts';
 import { Hosts, must } from '../hosts.ts';
 import { describeLong } from '../../support/long.ts';
+import { openByOrder } from '../support/reopen.ts';
 
 describeLong('a gateway with a year of usage records in stored format 3', function () {
   this.timeout(180_000);
@@ -59,6 +60,7 @@ describeLong('a gateway with a year of usage records in stored format 3', functi
     rmSync(folder, { recursive: true });
     await must('node', 'restore', backup, folder, '--passphrase-file', secret);
     await gateway.start();
+    await openByOrder(folder);
     expect(await gateway.compareBills()).to.deep.equal(EQUAL);
   });
 
