@@ -38,6 +38,7 @@ const ASSIGNED: Readonly<Record<string, readonly string[]>> = {
     'lifelines-granted',
     'voucher-single-use',
   ],
+  '../test/fuzz/sole-host': ['signed-entries-survive'],
   'neighbour-owes': ['debtors-warned'],
   'pods-paid': ['storage-counted'],
   'agents-at-work': ['steps-counted', 'state-handed-over'],

@@ -56,6 +56,7 @@ const RECORDED: Readonly<Record<string, Partial<Record<Mark, number>>>> = {
     'consent-waits': 70006,
     'job-distrusted': 61365,
     'read-behind': 61365,
+    'restore-completed-by-peer': 1,
   },
   'pods-at-home': {
     'api-key-waits': 41142,
@@ -86,6 +87,10 @@ const RECORDED: Readonly<Record<string, Partial<Record<Mark, number>>>> = {
   'small-world': {
     'agent-late-reply': 70086,
     'deletion-races-write': 70091,
+  },
+  '../test/fuzz/sole-host': {
+    'rollback-completed': 1,
+    'rollback-declared': 1,
   },
   'split-decision': {
     'log-offered': 96,

@@ -1,5 +1,5 @@
 scenario: sole-host
-seed: 1
+seed: 3
 duration: 2min
 include: [../../scenarios/regions.yaml, ../../scenarios/machines.yaml]
 
@@ -24,3 +24,9 @@ pods:
     changes: 3%
     visits: 40%
     consent: { standing: 30%, withdrawn: 60%, within: 10s }
+
+orders:
+  - { at: 12s, lockOwners: [p1] }
+
+faults:
+  - { at: 10s, for: 5s, restore: france/house-1 }

@@ -28,6 +28,12 @@ export function isClosedByRollback(world: World, { node, cluster }: Machine): bo
   );
 }
 
+/** Returns true if an operator has not resubmitted although the cluster is open, so that an earlier unlock may be refused. */
+export function wasOpenedByOrder({ node }: Machine): boolean {
+  const { waived = [], resubmitted = [] } = node.features.rollback?.rollback ?? {};
+  return waived.some((operator) => !resubmitted.includes(operator));
+}
+
 /** Returns true for a ruling, release, remittance or vote that an operator sends to such a node, which must refuse it. */
 export function isSentToClosedNode(world: World, { kind, from, to, body }: Envelope): boolean {
   const isVote =

@@ -111,29 +111,45 @@ export class Resubmissions implements Actor {
     folders.closedSinceUs = closed.length === 0 ? null : (folders.closedSinceUs ?? world.nowUs);
     // Operators try another node from time to time, because theirs may be cut off.
     const turn = Math.floor((world.nowUs - (folders.closedSinceUs ?? 0)) / RETRY_US);
+    const opened = hosts.filter(({ node }) => rollbackStatusOf(node)?.state === 'open');
     if (closed.length > 0) this.reopen(closed[turn % closed.length], folders);
-    else this.letOwnersResubmit(hosts, folders);
+    else if (opened.length > 0) {
+      const machine = opened[turn % opened.length];
+      for (const operator of machine.node.config.genesis.operators)
+        this.runCommand(operator, machine, folders);
+      this.letOwnersResubmit(opened, folders);
+    }
     this.plan(cluster);
   }
 
+  /** In a third of the seeds, the last of several operators is away, and resubmits only after the owner's order to open. */
   private reopen(machine: Machine, folders: Folders): void {
     const { world } = this;
+    const { wallUs, missing } = rollbackStatusOf(machine.node)!;
+    const { operators } = machine.node.config.genesis;
+    const away = operators.length > 1 && world.scenario.seed % 3 === 0 ? operators.at(-1) : undefined;
+    const present = missing.filter((operator) => operator !== away);
+    for (const operator of present) this.runCommand(operator, machine, folders);
+    const isDue = missing.length > 0 || world.nowUs >= folders.closedSinceUs! + PATIENCE_US;
+    if (present.length === 0 && isDue) world.operators.orderLocally(machine, REOPEN, { wallUs });
+  }
+
+  /** Resubmits what a node lacks, as any operator command does. `own` is the operator in that node's peer numbers. */
+  private runCommand(own: Peer, machine: Machine, folders: Folders): void {
+    const { world } = this;
     const { node } = machine;
+    const operator = world.identities.peerOf(node.pure.idOf(own));
+    if (world.nowUs < (this.activeUs.get(operator) ?? -Infinity) + RETRY_US) return;
     const { wallUs, missing } = rollbackStatusOf(node)!;
-    if (missing.length === 0 && world.nowUs >= folders.closedSinceUs! + PATIENCE_US)
-      world.operators.orderLocally(machine, REOPEN, { wallUs });
-    for (const own of missing) {
-      const operator = world.identities.peerOf(node.pure.idOf(own));
-      if (world.nowUs < (this.activeUs.get(operator) ?? -Infinity) + RETRY_US) continue;
-      const lacking = [...folders.entries]
-        .filter(([name, document]) => isKeptBy(operator, document) && !hasEntry(node, own, name))
-        .map(([, document]) => document);
-      this.resubmit(operator, machine, {
-        log: batchesOf(folders.log),
-        entries: inResubmissionStages(lacking).flatMap(batchesOf),
-        statement: { wallUs, boot: node.bootCount },
-      });
-    }
+    const isAwaited = missing.includes(own);
+    const lacking = [...folders.entries]
+      .filter(([name, document]) => isKeptBy(operator, document) && !hasEntry(node, own, name))
+      .map(([, document]) => document);
+    this.resubmit(operator, machine, {
+      log: isAwaited ? batchesOf(folders.log) : [],
+      entries: inResubmissionStages(lacking).flatMap(batchesOf),
+      statement: isAwaited ? { wallUs, boot: node.bootCount } : null,
+    });
   }
 
   /** Sends the next message, and continues when its reply arrives. */
@@ -147,7 +163,7 @@ export class Resubmissions implements Actor {
       operators.orderBy(operator, machine, GOVERNANCE_SUBMIT, { documents: remaining.log.shift()! }, next);
     else if (remaining.entries.length > 0)
       operators.orderBy(operator, machine, LEDGER_RESUBMIT, { documents: remaining.entries.shift()! }, next);
-    else
+    else if (remaining.statement !== null)
       operators.orderBy(operator, machine, RESUBMITTED, remaining.statement, () =>
         this.activeUs.delete(operator),
       );
@@ -184,7 +200,7 @@ export class Resubmissions implements Actor {
 interface Remaining {
   readonly log: GovernanceDocument[][];
   readonly entries: LedgerDocument[][];
-  readonly statement: Statement;
+  readonly statement: Statement | null;
 }
 
 function batchesOf<T>(items: readonly T[]): T[][] {

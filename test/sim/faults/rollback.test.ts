@@ -8,12 +8,13 @@ import { Simulation } from '../../../sim/run/simulate.ts';
 const base = loadScenario('test/fuzz/sole-host.yaml');
 
 /** Restores the only host after withdrawals, a deletion and a lock. Unless `isMarked`, the host is not told of that. */
-function runRestore({ isMarked }: { readonly isMarked: boolean }): Simulation {
+function runRestore({ isMarked, seed }: { readonly isMarked: boolean; readonly seed: number }): Simulation {
   const nodes = [base.nodes[0].name];
   const at = (seconds: number): number => seconds * SECOND_US;
   const simulation = new Simulation(
     {
       ...base,
+      seed,
       orders: [
         { kind: 'lockOwners', atUs: at(20), pods: ['p1'] },
         { kind: 'deletePods', atUs: at(30), pods: ['p8'] },
@@ -38,17 +39,24 @@ function violatedIn({ checker }: Simulation): string[] {
 }
 
 describe('a simulated restore of a sole host (R6.1-14)', () => {
-  it('violates no invariant, and ends with an open cluster that has deleted the pod again', () => {
-    const simulation = runRestore({ isMarked: true });
-    const { machines, podOwners, nowUs } = simulation.world;
-    expect(violatedIn(simulation)).to.deep.equal([]);
-    expect(machines[0].disk.records.has(`pod/${podOwners.pods[7].id}`)).to.equal(false);
-    const recent = podOwners.requests.filter(({ askedUs }) => askedUs > nowUs - 40 * SECOND_US);
-    expect(recent.some(({ act, code }) => act === 'write' && code === 0)).to.equal(true);
-  });
+  for (const [seed, who] of [
+    [1, 'both operators'],
+    [3, 'one operator and an order'],
+  ] as const)
+    it(`violates no invariant, is opened by ${who}, and deletes the pod again`, () => {
+      const simulation = runRestore({ isMarked: true, seed });
+      expect(simulation.world.machines[0].node.features.rollback!.rollback!.waived).to.have.length(
+        seed === 3 ? 1 : 0,
+      );
+      const { machines, podOwners, nowUs } = simulation.world;
+      expect(violatedIn(simulation)).to.deep.equal([]);
+      expect(machines[0].disk.records.has(`pod/${podOwners.pods[7].id}`)).to.equal(false);
+      const recent = podOwners.requests.filter(({ askedUs }) => askedUs > nowUs - 40 * SECOND_US);
+      expect(recent.some(({ act, code }) => act === 'write' && code === 0)).to.equal(true);
+    });
 
   it('violates a guarantee if the host does not close its cluster', () => {
-    expect(violatedIn(runRestore({ isMarked: false }))).to.include('signed-entries-survive');
+    expect(violatedIn(runRestore({ isMarked: false, seed: 1 }))).to.include('signed-entries-survive');
   });
 
   it('is drawn by fuzz for a sole pod host, and not for several', () => {

@@ -6,7 +6,7 @@ import type { Machine } from '../../../world/machine.ts';
 import type { World } from '../../../world/world.ts';
 import { hasLostPart } from '../../fault-model/history.ts';
 import { ALWAYS } from '../../fault-model/limits.ts';
-import { isClosedByRollback } from '../../fault-model/restrictions.ts';
+import { isClosedByRollback, wasOpenedByOrder } from '../../fault-model/restrictions.ts';
 import { ADOPTED_TARIFF } from '../../governance/decision-logs.ts';
 import { InternalCheck, type Handled, type Sent } from '../../support/invariant.ts';
 import { KnownAccounts, type EffectiveTariff } from '../support/accounts.ts';
@@ -59,6 +59,7 @@ export class LedgerDocumentValidationCheck extends InternalCheck {
       // Resubmitting a stored document succeeds.
       if (findHeld(machine, document) !== undefined) return isMixed ? null : '';
       if (isMixed) return document.kind === 'lock' ? null : 'the cluster is closed';
+      if (document.kind === 'reversal' && wasOpenedByOrder(machine)) return null;
       const error = check(world, machine, document, tariffs);
       if (error === '' && document.kind === 'tariff')
         tariffs.push({ tariff: document, fromWallUs: document.fromWallUs });
