@@ -29,8 +29,8 @@ function removeThird(assembly: LosingAssembly): void {
   expect(assembly.rig.node('n1').config.genesis.operators).to.have.length(2);
 }
 
-describe('decisions after a rollback (R6.1-14)', () => {
-  it('drops what an operator has resubmitted if the others bring its removal', () => {
+describe('decisions after a rollback', () => {
+  it('R6.1-14: drops what an operator has resubmitted if the others bring its removal', () => {
     const assembly = new LosingAssembly(3, 1);
     const { rig } = assembly;
     const restore = backUp(rig, assembly.running);

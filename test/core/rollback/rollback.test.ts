@@ -59,8 +59,8 @@ class RestoredCluster extends MeasuredCluster {
   }
 }
 
-describe('a restored node (R6.1-14)', () => {
-  it('catches up from an intact peer, and then nothing is closed or void', () => {
+describe('a restored node', () => {
+  it('R6.1-14: catches up from an intact peer, and then nothing is closed or void', () => {
     const cluster = new RestoredCluster();
     const payment = cluster.pay('may');
     cluster.restore(['front']);
@@ -70,7 +70,7 @@ describe('a restored node (R6.1-14)', () => {
     expect(cluster.read(cluster.ben)).to.equal('ok');
   });
 
-  it('refuses a locked key while its peers are down, also after a restart, and voids nothing', () => {
+  it('R6.1-14: refuses a locked key while its peers are down, also after a restart, and voids nothing', () => {
     const cluster = new RestoredCluster();
     cluster.take({ kind: 'lock' });
     for (const host of HOSTS) cluster.crash(host);
@@ -107,8 +107,8 @@ describe('a restored node (R6.1-14)', () => {
   });
 });
 
-describe('a cluster whose nodes were all restored (R6.1-14)', () => {
-  it('serves nobody, then only owners after one resubmission, and opens after the last', () => {
+describe('a cluster whose nodes were all restored', () => {
+  it('R6.1-14: serves nobody, then only owners after one resubmission, and opens after the last', () => {
     const cluster = new RestoredCluster();
     const { ann } = cluster;
     const write = (): unknown => outcomeOf(ann.write(signPolicy(cluster.cast, ann.peer, 1, 1), 'sequel'));
@@ -124,7 +124,7 @@ describe('a cluster whose nodes were all restored (R6.1-14)', () => {
     expect(ALL.map((name) => stateOf(cluster, name))).to.deep.equal(ALL.map(() => 'open'));
   });
 
-  it('refuses earlier grants once it is open and has a majority again', () => {
+  it('R6.1-14: refuses earlier grants once it is open and has a majority again', () => {
     const cluster = new RestoredCluster();
     expect(cluster.read(cluster.ben)).to.equal('ok');
     cluster.rollBack();
@@ -173,7 +173,7 @@ describe('a cluster whose nodes were all restored (R6.1-14)', () => {
     expect(stateOf(cluster, 'front')).to.equal('closed');
   });
 
-  it('needs fresh signatures for unlocks, unblocks, notices and orders while an operator is missing', () => {
+  it('R6.1-14: needs fresh signatures for unlocks, unblocks, notices and orders while an operator is missing', () => {
     const cluster = new RestoredCluster();
     const lock = cluster.take({ kind: 'lock' });
     const block = cluster.take({ kind: 'block', pod: 1 });
