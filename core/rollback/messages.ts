@@ -25,6 +25,9 @@ declare module '../kernel/payload.ts' {
   }
 }
 
+/** The most hashes that an operator may ask a node about at once, to learn which entries it lacks. */
+export const MAX_CHECKED = 4_096;
+
 export const reportShape = record({
   /** The date of the sender's mark, or null if its records are intact. */
   markWallUs: optional(integer),

@@ -126,7 +126,6 @@ export const rollback: Feature<Rollbacks, Saved> = {
       class: CONTROL,
       costUs: 20,
       sentBy: 'operators',
-      denial: because('reopen-owner-only'),
       on: (step, order: Reopening, envelope) =>
         step.reply(envelope, RESUBMISSION_NOTED, { fault: onReopen(step, order, envelope) }),
     },

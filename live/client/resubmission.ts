@@ -7,11 +7,15 @@ import type { LedgerDocument } from '../../core/economy/ledger/documents.ts';
 import { MAX_PER_MESSAGE } from '../../core/economy/ledger/state.ts';
 import type { GovernanceDocument } from '../../core/governance/documents/documents.ts';
 import { documentJson } from '../../core/governance/log/exported-log.ts';
-import { LEDGER_RESUBMIT, RESUBMISSION_NOTED, RESUBMITTED } from '../../core/rollback/messages.ts';
+import {
+  LEDGER_RESUBMIT,
+  MAX_CHECKED,
+  RESUBMISSION_NOTED,
+  RESUBMITTED,
+} from '../../core/rollback/messages.ts';
 import { codeOf, type Reason } from '../../core/wording/reason.ts';
 import { CallFailed, callSigned, outcomeOf, rejection, type Caller } from './caller.ts';
 
-export const MAX_CHECKED = 4_096;
 const ANSWER_MS = 30_000;
 const BUSY_MS = 100;
 

@@ -164,7 +164,6 @@ export const PODS = {
     'the node has restarted, or the cluster has lost records again; repeat the command',
   'needs-fresh-signature':
     'an operator has not resubmitted its records since the restore, and may have cancelled this entry; sign it again',
-  'reopen-owner-only': "only the node's owner may open a closed cluster",
   'reopen-at-key-host':
     'only a gateway, an index node or a pod host can open the cluster; run the command on one',
   'pods-may-reappear': 'pods whose deletion was never certified may reappear',

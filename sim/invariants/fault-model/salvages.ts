@@ -9,7 +9,7 @@ export function mayBeVoid(
   signedWallUs: number,
   kind: 'grants' | 'keys' = 'grants',
 ): boolean {
-  if (signedWallUs <= orders.resubmissions.voidedWallUs(kind)) return true;
+  if (signedWallUs <= orders.resubmissions.voided[kind]) return true;
   return faults.salvages.some(({ wallUs }) => signedWallUs <= wallUs);
 }
 

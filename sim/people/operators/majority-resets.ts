@@ -39,7 +39,7 @@ export class MajorityResets implements Actor {
   order(machine: Machine): void {
     const order: ResetMajority = { isPreview: false };
     this.clusters.add(machine.cluster);
-    this.world.orders.resubmissions.watch(machine.cluster);
+    this.world.orders.resubmissions.onReset(machine);
     this.world.operators.orderLocally(machine, RESET_MAJORITY, order);
   }
 

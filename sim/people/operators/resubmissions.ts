@@ -42,8 +42,8 @@ export class Resubmissions implements Actor {
   private readonly folders = new Map<number, Folders>();
   /** When each operator last got a reply or began a resubmission. */
   private readonly activeUs = new Map<Peer, number>();
-  /** The latest date up to which each kind of access has been void on any node. */
-  private readonly voided = { grants: 0, keys: 0 };
+  /** The latest date up to which each kind of access may be void. It is known before a closed cluster opens. */
+  readonly voided = { grants: 0, keys: 0 };
 
   constructor(world: World) {
     this.world = world;
@@ -58,7 +58,7 @@ export class Resubmissions implements Actor {
   }
 
   /** Starts to keep a cluster's documents, and to watch for its closure. */
-  watch(cluster: number): void {
+  private watch(cluster: number): void {
     if (this.folders.has(cluster)) return;
     this.folders.set(cluster, {
       entries: new Map(),
@@ -87,10 +87,12 @@ export class Resubmissions implements Actor {
       .map((document) => this.inWorld(machine, documentShape, document));
   }
 
-  /** Returns the latest date up to which any node has treated this kind of access as void. */
-  voidedWallUs(kind: 'grants' | 'keys'): number {
-    if (this.folders.size > 0) for (const machine of this.world.own) this.noteVoided(machine);
-    return this.voided[kind];
+  /** Notes an order to reset a majority, which may void all access at once. */
+  onReset(machine: Machine): void {
+    const wallUs = this.world.stepper.clockOf(machine).wallUs + POLL_US;
+    this.voided.grants = Math.max(this.voided.grants, wallUs);
+    this.voided.keys = Math.max(this.voided.keys, wallUs);
+    this.watch(machine.cluster);
   }
 
   private noteVoided({ node }: Machine): void {

@@ -76,7 +76,8 @@ function ask(rig: Rig, at: string, from: string, kind: number, body: unknown): s
   const n = ++lastN;
   rig.deliver(envelopeOf(kind, rig.peer(from), rig.peer(at), body, { n }));
   rig.pump();
-  const reply = rig.mail.findLast((one) => one.to === rig.peer(from) && one.n === n)!;
+  const reply = rig.mail.findLast((one) => one.to === rig.peer(from) && one.n === n);
+  if (reply === undefined) return ['no reply'];
   if (reply.kind === LEDGER_SUBMITTED) return reply.body.faults.map((fault) => codeOf(fault) ?? 'ok');
   if (reply.kind === RESUBMISSION_NOTED) return [codeOf(reply.body.fault) ?? 'ok'];
   return [(reply.kind === REFUSED && codeOf(reply.body.detail)) || 'unexpected reply'];

@@ -145,7 +145,8 @@ describe('a cluster whose nodes were all restored', () => {
     expect(cluster.submit(cluster.draft({ kind: 'lock' }))).to.equal('ok');
     expect(sendEntries(cluster, 'front', 'mallory', [payment])).to.deep.equal(['resubmit-operator-only']);
     expect(state(cluster, 'front', 'mallory')).to.equal('resubmit-operator-only');
-    expect(reopen(cluster, 'front', 'mallory')).to.equal('reopen-owner-only');
+    expect(reopen(cluster, 'front', 'mallory')).to.equal('no reply');
+    expect(stateOf(cluster, 'front')).to.equal('closed');
   });
 
   it('applies a lost lock at once, and holds its unlock across a restart until every operator has resubmitted', () => {

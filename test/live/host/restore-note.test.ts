@@ -3,6 +3,7 @@ import { join } from 'node:path';
 import { expect } from 'chai';
 import { statusOf } from '../../../live/host/status.ts';
 import { cli, eventually, Hosts, must, type Host } from '../hosts.ts';
+import { resubmitAt } from '../support/reopen.ts';
 
 describe('the note about a restore', () => {
   const hosts = new Hosts();
@@ -27,11 +28,8 @@ describe('the note about a restore', () => {
     const { keys } = await hosts.form('town', [host]);
     const first = await backUpAndRestore(host);
     const second = await backUpAndRestore(host);
-    host.start();
-    const { output } = await eventually('exit code 0', async () => {
-      await must('ledger', 'accounts', '--key', keys[0], ...host.gateway);
-      return must('node', 'status', host.folder);
-    });
+    await resubmitAt(host.start(), keys);
+    const { output } = await eventually('exit code 0', () => must('node', 'status', host.folder));
     expect(output).to.include('later files are missing').and.include(first).and.include(second);
     await must('node', 'acknowledge-restore', host.folder);
     expect((await statusOf(host.folder)).notes).to.deep.equal([]);

@@ -1,4 +1,4 @@
-import { cpSync, rmSync, writeFileSync } from 'node:fs';
+import { cpSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect } from 'chai';
 import { readIdentity } from '../../../live/base/identity.ts';
@@ -6,7 +6,7 @@ import { redeemVoucher } from '../../../live/client/vouchers.ts';
 import { statusOf } from '../../../live/host/status.ts';
 import { cli, eventually, Hosts, must, type Host, type Ran } from '../hosts.ts';
 
-describe('a sole host with two operators, which goes back in time (R6.1-14)', function () {
+describe('a sole host with two operators, which goes back in time', function () {
   this.timeout(120_000).bail(true);
   const hosts = new Hosts();
   const at = (name: string): string => join(hosts.root, name);
@@ -20,6 +20,10 @@ describe('a sole host with two operators, which goes back in time (R6.1-14)', fu
     cli(...words, '--key', operators[number - 1], ...paris.gateway);
   const asMember = (name: string, ...words: string[]): Promise<Ran> =>
     cli(...words, '--owner', hosts.key(name), ...paris.gateway);
+  const readAs = (name: string, pod: string): Promise<Ran> => {
+    rmSync(at('read.txt'), { force: true });
+    return asMember(name, 'pod', 'read', pod, '--out', at('read.txt'));
+  };
   const succeeds = (run: () => Promise<Ran>): Promise<Ran> =>
     eventually('the command', async () => {
       const ran = await run();
@@ -72,7 +76,8 @@ describe('a sole host with two operators, which goes back in time (R6.1-14)', fu
     expect((await cli('node', 'confirm-move', paris.folder)).code).to.equal(1);
     await must('node', 'confirm-move', paris.folder, '--yes');
     await paris.start().until(true);
-    expect((await succeeds(() => asMember('vic', 'pod', 'read', grant))).output).to.include('by the river');
+    await succeeds(() => readAs('vic', grant));
+    expect(readFileSync(at('read.txt'), 'utf8')).to.equal('by the river');
   });
 
   it('is closed after a restore, and names the operators that it waits for', async () => {
@@ -96,8 +101,8 @@ describe('a sole host with two operators, which goes back in time (R6.1-14)', fu
 
   it('lets only unlocked owners read once the first operator has run a command', async () => {
     await succeeds(() => asOperator(1, 'ledger', 'accounts'));
-    await succeeds(() => asMember('vic', 'pod', 'read', 'diary'));
-    expect((await asMember('uma', 'pod', 'read', 'diary')).output).to.include('key stolen');
+    await succeeds(() => readAs('vic', 'diary'));
+    expect((await readAs('uma', 'diary')).output).to.include('key stolen');
     expect((await asOperator(1, 'ledger', 'pay', idOf('vic'), '1EUR')).output).to.include('is closed until');
   });
 
@@ -122,7 +127,7 @@ describe('a sole host with two operators, which goes back in time (R6.1-14)', fu
   it('refuses a grant from before the restore, and accepts a new one', async () => {
     await succeeds(() => asOperator(1, 'ledger', 'unlock', idOf('uma')));
     const { out: fresh } = await succeeds(() => asMember('uma', 'pod', 'grant', 'diary', idOf('vic')));
-    await succeeds(() => asMember('vic', 'pod', 'read', fresh.trim()));
-    expect((await asMember('vic', 'pod', 'read', grant)).output).to.include('CONSENT_REQUIRED');
+    await succeeds(() => readAs('vic', fresh.trim()));
+    expect((await readAs('vic', grant)).output).to.include('CONSENT_REQUIRED');
   });
 });

@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import { expect } from 'chai';
 import { isCounted } from '../../../core/majority/host-set.ts';
 import { LiveIds, readIdentity } from '../../../live/base/identity.ts';
+import { markNewKey } from '../../../live/client/kept/completeness.ts';
 import { readLog } from '../../../live/cluster/stored-authority.ts';
 import { statusOf } from '../../../live/host/status.ts';
 import { Snapshot } from '../damage/snapshot.ts';
@@ -43,6 +44,7 @@ export class Pilot {
     for (const [name, roles] of Object.entries(layout.hosts))
       founders.push(await hosts.init(name, roles, ...STORAGE));
     this.cluster = await hosts.form('town', founders, { operators, threshold: Math.min(2, operators) });
+    for (const key of this.cluster.keys) markNewKey(key);
     await this.enter('tariff', '--fixed', '3.50EUR', '--block', '0.004EUR');
     if (!isNew) await approve({ ...this.cluster, threshold: operators }, 'charter');
     for (const name of ['uma', 'vic'])

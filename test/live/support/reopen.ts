@@ -1,4 +1,5 @@
 /** Opens a cluster that a restore, a salvage or a reset has closed (R6.1-14). */
+import { markNewKey } from '../../../live/client/kept/completeness.ts';
 import { callAdmin } from '../../../live/folder/admin-socket.ts';
 import type { RollbackReport } from '../../../live/ops/rollback-checks.ts';
 import { eventually, must, type Host } from '../hosts.ts';
@@ -7,6 +8,8 @@ const WAIT_MS = 60_000;
 
 /** Has every operator run a command until the gateway is open. Returns at once if it is neither waiting nor closed. */
 export async function resubmitAt(gateway: Host, keys: readonly string[]): Promise<void> {
+  // Tests make their keys without `cluster key`, which would do this.
+  for (const key of keys) markNewKey(key);
   const isOpen = async (): Promise<boolean> => {
     const { rollback } = await callAdmin<{ rollback: RollbackReport | null }>(
       gateway.folder,

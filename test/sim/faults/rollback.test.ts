@@ -38,7 +38,7 @@ function violatedIn({ checker }: Simulation): string[] {
   return [...new Set(checker.breaches().map(({ invariant }) => invariant))];
 }
 
-describe('a simulated restore of a sole host (R6.1-14)', () => {
+describe('a simulated restore of a sole host', () => {
   for (const [seed, who] of [
     [1, 'both operators'],
     [3, 'one operator and an order'],

@@ -10,6 +10,7 @@ import { isAlive, isHonest, ownPeerOf } from '../../support/node-conditions.ts';
 import { PerBoot } from '../../support/per-boot.ts';
 import { accountStateAt, mayRevoke } from '../support/standing.ts';
 import { keyHostsOf } from './revocation.ts';
+import { isClosedByRollback } from '../../fault-model/restrictions.ts';
 import { mayBeVoid } from '../../fault-model/salvages.ts';
 import { isCounted, UNKNOWN_DISK } from '../../support/host-sets.ts';
 
@@ -103,7 +104,9 @@ export class KeyLimitsCheck extends InternalCheck {
     if (revocation !== null && !isRevoking) return 'has a revocation that the owner never signed';
     const hasVoided = grant.issuedWallUs <= (gateway.node.config.voidedKeysWallUs ?? 0);
     const refusals = {
-      revoked: revocation !== null || (hasVoided && mayBeVoid(world, grant.issuedWallUs, 'keys')),
+      revoked:
+        revocation !== null ||
+        (hasVoided && (mayBeVoid(world, grant.issuedWallUs, 'keys') || isClosedByRollback(world, gateway))),
       expired: world.stepper.clockOf(gateway).wallUs >= grant.untilWallUs,
       'no-account':
         !gateway.node.config.genesis.operators.includes(ownPeerOf(world, gateway, grant.owner)) &&
