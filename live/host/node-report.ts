@@ -101,6 +101,8 @@ export interface NodeReport {
   /** Absent like `pods`. */
   readonly notes?: readonly Note[];
   readonly isDiskFull: boolean;
+  /** True while the node waits for its peers after a restore, or its cluster is closed. */
+  readonly isClosed?: boolean;
   /** The keys of node.yaml that have changed since the node read them. */
   readonly staleSettings: readonly string[];
 }
@@ -210,6 +212,7 @@ export async function reportRunning(host: AdminHost): Promise<NodeReport> {
       ...(mismatch ? [{ code: 'certificate-name', ...mismatch } as const] : []),
     ],
     isDiskFull: live.room.isFull,
+    isClosed: node.config.isClosed === true,
     ...own,
   };
 }

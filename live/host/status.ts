@@ -149,7 +149,10 @@ export async function statusOf(folder: string): Promise<NodeStatus> {
     stop: stopVerdictOf(report),
     billing: report?.billing ?? null,
     problems: [...problems, ...diagnose(facts)],
-    notes: [...(denied === null ? listRestoreNotes(folder) : []), ...(report?.notes ?? [])],
+    notes: [
+      ...(denied === null && report?.isClosed !== true ? listRestoreNotes(folder) : []),
+      ...(report?.notes ?? []),
+    ],
   };
 }
 

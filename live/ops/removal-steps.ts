@@ -12,6 +12,7 @@ import {
 } from './cluster-view.ts';
 import { findReset, knowsMajorities } from './majority-checks.ts';
 import { idsOf, shellWord, type RecoveryStep } from './problem.ts';
+import { findResubmissionStep } from './rollback-checks.ts';
 import { findQuorumStep, type LogView } from './validator-checks.ts';
 
 export interface RemovalSteps {
@@ -49,6 +50,7 @@ export function findRemovalSteps(
     reset: findReset(view, folder),
     beforeVote:
       findGatewayStep(view, folder) ??
+      findResubmissionStep(view) ??
       (log === null ? (findCatchUpStep(view) ?? findCharterStep(view, folder)) : findQuorumStep(log, folder)),
     removed: removed.map((peer) => view.node.pure.idOf(peer)),
     irreplaceable,

@@ -5,10 +5,22 @@ import { awaitedPeersOf } from '../../core/rollback/reports.ts';
 import { rollbackStatusOf, type RollbackStatus } from '../../core/rollback/state.ts';
 import { hasOpenFork } from '../../core/rollback/transitions.ts';
 import type { LiveNode } from '../node/live-node.ts';
+import { isUp, withRole, type ClusterView } from './cluster-view.ts';
 import { labelOf } from './governance-report.ts';
-import { dueTo, error, listNames, NEXT_STEP, shellWord, type Note, type Problem } from './problem.ts';
+import {
+  dueTo,
+  error,
+  listNames,
+  NEXT_STEP,
+  shellWord,
+  type Note,
+  type Problem,
+  type RecoveryStep,
+} from './problem.ts';
 
-const RESUBMIT = 'watershed ledger accounts';
+const RESUBMIT =
+  'Every operator runs any command with the usual key folder, such as: watershed ledger accounts';
+const NEEDS_GATEWAY = 'Operators resubmit through a gateway, so first start or add one.';
 
 /** The response of the admin socket's `GET /rollback`. */
 export interface RollbackReport extends Pick<RollbackStatus, 'state' | 'wallUs'> {
@@ -23,10 +35,11 @@ export function reportRollback(live: LiveNode): RollbackReport | null {
   return { state: status.state, wallUs: status.wallUs, missing };
 }
 
-export function* checkRollback(live: LiveNode, folder: string): Generator<Problem> {
+export function* checkRollback(live: LiveNode, view: ClusterView, folder: string): Generator<Problem> {
   const status = rollbackStatusOf(live.driver.node);
   if (status?.state === 'waiting') yield describeWait(live, folder);
-  if (status?.state === 'closed') yield describeClosure(live, status, folder);
+  if (status?.state === 'closed')
+    yield describeClosure(live, status, withRole(view, 'gateway').some(isUp), folder);
 }
 
 function describeWait({ driver, ids, names }: LiveNode, folder: string): Problem {
@@ -43,7 +56,12 @@ function describeWait({ driver, ids, names }: LiveNode, folder: string): Problem
   return dueTo(awaited, error('data', `${message} It waits for the records of ${list}.`, remedy));
 }
 
-function describeClosure(live: LiveNode, { missing }: RollbackStatus, folder: string): Problem {
+function describeClosure(
+  live: LiveNode,
+  { missing }: RollbackStatus,
+  hasGateway: boolean,
+  folder: string,
+): Problem {
   const closed =
     'The cluster has lost records, and is closed: it counts no votes, and members can at most read and revoke.';
   const order = `\`watershed node acknowledge-restore ${shellWord(folder)} --yes\``;
@@ -56,8 +74,15 @@ function describeClosure(live: LiveNode, { missing }: RollbackStatus, folder: st
   return error(
     'data',
     `${closed} It waits for the resubmissions of ${listOperators(live, missing)}.`,
-    `If an operator cannot take part, ${order} opens the cluster without what only that operator's key folder has. Every operator runs any command with the usual key folder, such as: ${RESUBMIT}`,
+    `If an operator cannot take part, ${order} opens the cluster without what only that operator's key folder has. ${hasGateway ? RESUBMIT : NEEDS_GATEWAY}`,
   );
+}
+
+/** A closed cluster counts no votes, so a lost node can be removed only after the resubmissions. */
+export function findResubmissionStep({ node }: ClusterView): RecoveryStep | null {
+  const status = rollbackStatusOf(node);
+  if (status?.state !== 'closed' || status.missing.length === 0) return null;
+  return { lost: [], advice: `First open the cluster. ${RESUBMIT}` };
 }
 
 export function listRollbackNotes(live: LiveNode): Note[] {
@@ -67,7 +92,7 @@ export function listRollbackNotes(live: LiveNode): Note[] {
     {
       code: 'resubmission-missing',
       message: `The cluster was opened without the resubmissions of ${listOperators(live, status.missing)}. Their lost entries do not apply, and earlier unlocks, unblocks, notices and erasure orders need fresh signatures.`,
-      remedy: `Every operator runs any command with the usual key folder, such as: ${RESUBMIT}`,
+      remedy: RESUBMIT,
     },
   ];
 }

@@ -97,7 +97,7 @@ export class ServiceCheck {
     };
     const council = councilArchiveOf(live)?.chain;
     const problems = [
-      ...checkRollback(live, folder),
+      ...checkRollback(live, view, folder),
       ...checkRoutes(view, routes),
       ...this.checkRefusals(view, routes),
       ...this.capacity.check(performance.now()),

@@ -125,7 +125,7 @@ describe('a sole host with two operators, which goes back in time', function () 
   });
 
   it('refuses a grant from before the restore, and accepts a new one', async () => {
-    await succeeds(() => asOperator(1, 'ledger', 'unlock', idOf('uma')));
+    await succeeds(() => asOperator(1, 'ledger', 'unlock', idOf('uma'), '--reason', 'key found'));
     const { out: fresh } = await succeeds(() => asMember('uma', 'pod', 'grant', 'diary', idOf('vic')));
     await succeeds(() => readAs('vic', fresh.trim()));
     expect((await readAs('vic', grant)).output).to.include('CONSENT_REQUIRED');

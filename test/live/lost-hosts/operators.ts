@@ -88,7 +88,10 @@ export class Operators {
     let ran = await cli(...words);
     if (ran.code !== 0 && ran.output.includes('--yes')) ran = await cli(...words, '--yes');
     this.transcript.push(ran.output);
-    if (ran.code !== 0) throw new Error(`the step that status gave exited with ${ran.code}`);
+    // While a gateway is lost, this list warns that it may be incomplete, and exits with 75.
+    const isPartialList = words[1] === 'accounts' && ran.code === 75;
+    if (ran.code !== 0 && !isPartialList)
+      throw new Error(`the step that status gave exited with ${ran.code}`);
   }
 }
 

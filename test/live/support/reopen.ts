@@ -2,7 +2,7 @@
 import { markNewKey } from '../../../live/client/kept/completeness.ts';
 import { callAdmin } from '../../../live/folder/admin-socket.ts';
 import type { RollbackReport } from '../../../live/ops/rollback-checks.ts';
-import { eventually, must, type Host } from '../hosts.ts';
+import { cli, eventually, must, type Host } from '../hosts.ts';
 
 const WAIT_MS = 60_000;
 
@@ -17,7 +17,7 @@ export async function resubmitAt(gateway: Host, keys: readonly string[]): Promis
       '/rollback',
     );
     if (rollback === null || rollback.state === 'open') return true;
-    for (const key of keys) await must('ledger', 'accounts', '--key', key, ...gateway.gateway);
+    for (const key of keys) await cli('ledger', 'accounts', '--key', key, ...gateway.gateway);
     return false;
   };
   await eventually('the resubmissions', isOpen, WAIT_MS);
