@@ -18,8 +18,15 @@ export class RestoredHost {
   }
 
   /** Every operator runs one command, which fills its key folder. */
-  static async found(hosts: Hosts, name: string, operators: number, threshold = 1): Promise<RestoredHost> {
+  static async found(
+    hosts: Hosts,
+    name: string,
+    operators: number,
+    threshold = 1,
+    prepare = (_host: Host): void => undefined,
+  ): Promise<RestoredHost> {
     const host = await hosts.init(name, 'gateway,index,pod-host');
+    prepare(host);
     const { keys } = await hosts.form(name, [host], { operators, threshold });
     const pilot = new RestoredHost(hosts.root, host, keys);
     for (const key of keys) await eventually('the ledger', () => pilot.operate(key, 'ledger', 'accounts'));

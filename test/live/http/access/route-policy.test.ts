@@ -75,6 +75,8 @@ describe('the route policy of a node made by node init', function () {
       'phase',
       'bootNumber',
       'manifest',
+      'genesis',
+      'rollback',
       'hasPodChunks',
       'protocol',
       'wallMs',
