@@ -8,6 +8,7 @@ import {
   type LiveIds,
 } from '../../live/base/identity.ts';
 import { CallFailed, readCard, readFrom, type NodeCard } from '../../live/client/caller.ts';
+import { mayBeUnknownKey } from '../../live/client/kept/resubmitting.ts';
 import { listMembers } from '../../live/client/members.ts';
 import { asCouncilLog, DecisionLog } from '../../live/client/decision-log.ts';
 import {
@@ -110,7 +111,7 @@ export class ClusterClient {
 
   /** A restored cluster may have lost the decision that admitted this operator. Returns true if it got any decision. */
   private async introduceKey(error: unknown): Promise<boolean> {
-    if (!(error instanceof CallFailed) || error.code !== 'NOT_ADMITTED' || this.reader === null) return false;
+    if (!mayBeUnknownKey(error) || this.reader === null) return false;
     for (const url of this.gateways ?? this.asked.map((one) => one.url))
       if (await syncKeyFolder(this.where.key!, url)) return true;
     return false;

@@ -41,6 +41,11 @@ export async function syncWithNode(operator: OperatorFolder, url: string): Promi
   return resubmission.hasSentDecisions;
 }
 
+/** Returns true if a node may have refused a key because it has lost its admission. A closed cluster says NOT_READY. */
+export function mayBeUnknownKey(error: unknown): boolean {
+  return error instanceof CallFailed && (error.code === 'NOT_ADMITTED' || error.code === 'NOT_READY');
+}
+
 class Resubmission {
   /** True once the node is known to lack something. */
   hasBegun = false;
@@ -78,8 +83,8 @@ class Resubmission {
   private compare(): Promise<KeptDifference> {
     const { caller, sync } = this;
     return sync.compare(this.read).catch(async (error: unknown) => {
-      const isUnknown = error instanceof CallFailed && error.code === 'NOT_ADMITTED';
-      if (!isUnknown || sync.keptLog.length === 0 || !(await this.read('/v1/node'))['rollback']) throw error;
+      if (!mayBeUnknownKey(error) || sync.keptLog.length === 0 || !(await this.read('/v1/node'))['rollback'])
+        throw error;
       await resubmitDecisions(caller, sync.keptLog);
       this.hasSentDecisions = true;
       return sync.compare(this.read);

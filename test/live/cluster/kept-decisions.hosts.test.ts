@@ -10,7 +10,8 @@ describe('R6.1-14: the decision log in a key folder', function () {
   after(() => hosts.close());
 
   it('reaches a node that was off during the vote, while the validator is lost', async () => {
-    const [a, b] = [await hosts.init('a', 'gateway,index'), await hosts.init('b', 'gateway,index')];
+    const a = await hosts.init('a', 'gateway,index');
+    const b = await hosts.init('b', 'gateway,index');
     const [key] = (await hosts.form('town', [a, b])).keys;
     const via = (host: Host): string[] => ['--key', key!, ...host.gateway];
     const charter = join(hosts.root, 'charter.json');

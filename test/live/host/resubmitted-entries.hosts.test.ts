@@ -68,11 +68,11 @@ describe("R6.1-14: operators' key folders, when a sole host is restored", functi
   after(() => hosts.close());
 
   it('keeps the entries of commands that run at once', async () => {
-    const words = (amount: string): string[] => [
-      pilot.host.program,
-      ...['ledger', 'pay', idOf(vic), amount, '--reference', `parallel ${amount}`],
-      ...['--key', ann, ...pilot.host.gateway],
-    ];
+    const options = ['--key', ann, ...pilot.host.gateway];
+    const words = (amount: string): string[] =>
+      [pilot.host.program, 'ledger', 'pay', idOf(vic), amount, '--reference', `parallel ${amount}`].concat(
+        options,
+      );
     await Promise.all(['2EUR', '4EUR'].map((one) => promisify(execFile)(process.execPath, words(one))));
     expect(keptText(ann)).to.contain('parallel 2EUR').and.contain('parallel 4EUR');
   });
