@@ -14,6 +14,7 @@ import {
   type Call,
   type DraftItem,
 } from './board-access.ts';
+import { confirmEndings } from './peer-ending.ts';
 import { readKey } from './operator-keys.ts';
 import { signerOf } from '../../live/cluster/live-board.ts';
 import { explain } from '../../core/wording/reason.ts';
@@ -74,11 +75,13 @@ export async function sign(file: string | undefined, options: SignOptions): Prom
   if (items.length > 0) view = await signItems(view!, items, key!, call);
   for (const draft of chartersLast(drafts)) view = await signDraft(view!, draft, key!, call, options);
   const target = options.export ?? (isOffline && items.length + drafts.length > 0 ? file : undefined);
-  if (target === undefined) return 0;
+  const ended = items.flatMap(({ kind, terms }) => (kind === 'ending' ? terms.revocations : []));
+  const code = call === null || key === null ? 0 : await confirmEndings(view!, ended, key, options);
+  if (target === undefined) return code;
   writeOutput(target, Buffer.from(`${JSON.stringify(view!.toJson(), null, 1)}\n`), true);
   printLine(`Wrote ${target}. Operators sign it with: watershed cluster sign ${target} --key FOLDER`);
   printLine(`It takes effect when it is delivered: watershed cluster sign ${target} --folder NODE_FOLDER`);
-  return 0;
+  return code;
 }
 
 export function operatorKey({ board }: Pick<BoardView, 'board'>, options: AccessOptions): Identity {

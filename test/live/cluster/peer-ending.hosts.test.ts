@@ -6,6 +6,7 @@ describe('R5.2-7: `cluster peer --end`', function () {
   const hosts = new Hosts();
   let france: Cluster;
   let paris: Host, lyon: Host, madrid: Host;
+  let item: string;
   after(() => hosts.close());
 
   before(async () => {
@@ -24,15 +25,26 @@ describe('R5.2-7: `cluster peer --end`', function () {
 
   it('does not report success while a signature is missing', async () => {
     const { code, output } = await end(0);
+    item = /^Signed (\S+)\./m.exec(output)![1]!;
     expect([code, output.includes('Nothing has ended yet')], output).to.deep.equal([75, true]);
     expect(await listAt(paris)).to.contain('spain: in force');
   });
 
   it('ends the peering at home at once, and exits with 75 while the partner is down', async () => {
     await madrid.stop();
-    const { code, output } = await end(1);
-    expect([code, output.includes('Not confirmed by spain')], output).to.deep.equal([75, true]);
+    const signed = await cli(
+      'cluster',
+      'sign',
+      '--approve',
+      item,
+      '--yes',
+      '--key',
+      france.keys[1]!,
+      ...paris.gateway,
+    );
     expect(await listAt(lyon)).to.contain('spain: ended');
+    for (const { code, output } of [signed, await end(1)])
+      expect([code, output.includes('Not confirmed by spain')], output).to.deep.equal([75, true]);
   });
 
   it('succeeds once the partner has stored the end, although no bridge runs', async () => {
