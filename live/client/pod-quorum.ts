@@ -10,7 +10,7 @@
  */
 import { GatewayRefused } from './gateway-calls.ts';
 import type { PodReplicas } from './pod-replicas.ts';
-import type { PodHostEntry, PodWriteResult, ReplicaState } from './pod-responses.ts';
+import type { PodWriteResult, ReplicaState } from './pod-responses.ts';
 
 export const TOO_FEW_HOSTS = 'TOO_FEW_HOSTS';
 /** A write that is not fragile is on two hosts, and a host that knows of a deletion accepts no replica. */
@@ -31,9 +31,7 @@ export class UnconfirmedWrite extends GatewayRefused {
 export async function checkDeletionQuorum(replicas: PodReplicas, pod: string): Promise<void> {
   const isEnough = (places: readonly ReplicaState[]): boolean =>
     places.some(({ isDeleted }) => isDeleted) || 2 * silentHostsOf(places).length < places.length;
-  // Every dead host costs a timeout, so try without them first.
-  if (isEnough(await replicas.of(pod, isAlive))) return;
-  const places = await replicas.of(pod);
+  const places = await askHosts(replicas, pod, isEnough);
   if (places.length === 0 || isEnough(places)) return;
   throw GatewayRefused.temporarily(
     TOO_FEW_HOSTS,
@@ -47,26 +45,34 @@ export async function checkWriteQuorum(
   pod: string,
   result: PodWriteResult,
 ): Promise<void> {
+  const holders = result.isFragile ? 1 : SAFE_WRITE_HOSTS;
+  const isEnough = (places: readonly ReplicaState[]): boolean =>
+    2 * Math.max(holders, places.length - silentHostsOf(places).length) >= places.length;
   let places: ReplicaState[];
   try {
     // After a fragile write, any further host may be cut off from the primary and have the deletion.
     const coveredHosts = result.isFragile ? 1 : 2 * SAFE_WRITE_HOSTS;
     if ((await replicas.countHosts()) <= coveredHosts) return;
-    places = await replicas.of(pod, isAlive);
+    places = await askHosts(replicas, pod, isEnough);
   } catch (error) {
     if (!(error instanceof GatewayRefused)) throw error;
     throw new UnconfirmedWrite(result, error.message);
   }
   if (places.some(({ isDeleted }) => isDeleted))
     throw GatewayRefused.definitely('DELETED', 'the pod has been deleted, so this write is not kept');
-  const silent = silentHostsOf(places);
-  const witnesses = Math.max(places.length - silent.length, result.isFragile ? 1 : SAFE_WRITE_HOSTS);
-  if (2 * witnesses < places.length)
-    throw new UnconfirmedWrite(result, `${silent.join(', ')} did not answer, and may know of a deletion`);
+  if (isEnough(places)) return;
+  const silent = silentHostsOf(places).join(', ');
+  throw new UnconfirmedWrite(result, `${silent} did not answer, and may know of a deletion`);
 }
 
-function isAlive(host: PodHostEntry): boolean {
-  return host.isAlive;
+/** A dead host costs a timeout, so it is asked only if the others are not enough. It may just have returned. */
+async function askHosts(
+  replicas: PodReplicas,
+  pod: string,
+  isEnough: (places: readonly ReplicaState[]) => boolean,
+): Promise<ReplicaState[]> {
+  const places = await replicas.of(pod, ({ isAlive }) => isAlive);
+  return isEnough(places) ? places : replicas.of(pod);
 }
 
 function silentHostsOf(places: readonly ReplicaState[]): string[] {
