@@ -130,7 +130,7 @@ describe("the member page's file list @browser", function () {
     expect(readFileSync(await download(page, 'Download film.mp4')).equals(film)).to.equal(true);
   });
 
-  it('names a full quota once, and leaves no unfinished uploads', async () => {
+  it('names a full quota once, and lists no file without a name', async () => {
     const photos = Array.from({ length: 20 }, (_, i) => ({
       name: `${i}.jpg`,
       mimeType: 'image/jpeg',
