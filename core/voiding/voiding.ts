@@ -39,7 +39,7 @@ export const voiding: Feature<Voiding, Voiding> = {
   }),
 };
 
-export function voidedOf({ config }: Node): Voided {
+function voidedOf({ config }: Node): Voided {
   return { grantsWallUs: config.voidedWallUs ?? 0, keysWallUs: config.voidedKeysWallUs ?? 0 };
 }
 
