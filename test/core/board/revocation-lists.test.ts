@@ -16,6 +16,7 @@ import type { ClusterRecord, Revocation } from '../../../core/schema/border-docu
 import { admissionHash } from '../../../core/trust/admission.ts';
 import { EXPERIMENTAL, VERIFIED } from '../../../core/trust/attestation.ts';
 import { genesisHash } from '../../../core/trust/genesis.ts';
+import { testSeed } from '../../support/seeds.ts';
 import { change } from '../governance/assembly.ts';
 import { LosingAssembly } from '../governance/log/lost-validators.ts';
 
@@ -163,7 +164,7 @@ describe('R5.2-7: revocation lists', () => {
       expect(pair.held.standing!.demoted).to.deep.equal([pair.cluster.rig.peer('s2')]);
       expect(pair.held.revocations.map(({ peering }) => peering)).to.deep.equal(['ended']);
     });
-    fc.assert(property, { seed: 1, numRuns: 100 });
+    fc.assert(property, { seed: testSeed(527), numRuns: 100 });
   });
 
   it('drop the bridges that a newer record omits, and add none until its own report arrives', () => {
