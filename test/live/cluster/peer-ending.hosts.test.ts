@@ -25,7 +25,7 @@ describe('R5.2-7: `cluster peer --end`', function () {
 
   it('does not report success while a signature is missing', async () => {
     const { code, output } = await end(0);
-    item = /^Signed (\S+)\./m.exec(output)![1]!;
+    item = /Signed (\S+)\./.exec(output)![1]!;
     expect([code, output.includes('Nothing has ended yet')], output).to.deep.equal([75, true]);
     expect(await listAt(paris)).to.contain('spain: in force');
   });
