@@ -1,8 +1,14 @@
 /** Guards against moving a member's credit by mistake, in a cluster with two gateways and two signers. */
 import { join } from 'node:path';
 import { expect } from 'chai';
+import { checkSoleRefund } from '../../../cli/billing/balances.ts';
+import { withLedger, type Session } from '../../../cli/billing/ledger-entry.ts';
+import { readJsonInput } from '../../../cli/terminal/files.ts';
+import type { LedgerEntry } from '../../../core/economy/ledger/documents.ts';
 import { ephemeralIdentity, readIdentity } from '../../../live/base/identity.ts';
 import { readFrom } from '../../../live/client/caller.ts';
+import { readDraftFile } from '../../../live/client/draft-file.ts';
+import { CURRENT } from '../../compat/release.ts';
 import { cli, eventually, Hosts, must, type Host } from '../../live/hosts.ts';
 
 describe("moving a member's credit", function () {
@@ -93,10 +99,27 @@ describe("moving a member's credit", function () {
     const files = ['one.json', 'two.json'];
     for (const file of files) await ledger('transfer', 'Max', 'Jo', '--reference', file, '--out', file);
     const signed = await Promise.all(
-      [paris, lyon].map((host, i) => cli('ledger', 'sign', files[i], ...keyOf(2), ...host.gateway)),
+      [paris, lyon].map((host, i) =>
+        CURRENT.run(['ledger sign', files[i], ...keyOf(2), ...host.gateway].join(' '), { cwd: hosts.root }),
+      ),
     );
     expect(signed.filter(({ code }) => code === 0).length).to.be.at.most(1);
     expect(await balanceOf('Max')).to.equal(0);
+  });
+
+  it('tells the operator not to pay out if the gateways show another refund afterwards', async () => {
+    await ledger('pay', await enrol('Pia'), '20EUR');
+    for (const file of ['won.json', 'lost.json'])
+      await ledger('refund', 'Pia', '--reference', file, '--out', file);
+    const finish = async (session: Session): Promise<void> => {
+      const { draft } = readDraftFile(readJsonInput('lost.json'), session.ids, 'lost.json');
+      await must('ledger', 'sign', 'won.json', ...as(2));
+      await checkSoleRefund(session, draft.terms.entry as LedgerEntry<'refund'>);
+    };
+    const result = await withLedger({ federation: paris.url, key: hosts.key('town-1') }, finish).catch(
+      String,
+    );
+    expect(result).to.contain('Do not pay this out');
   });
 
   it("does not tell the recipient of a transfer the sender's balance", async () => {
@@ -107,9 +130,9 @@ describe("moving a member's credit", function () {
     await ledger('pay', await enrol('Lee'), '80EUR');
     await ledger('transfer', 'Lee', noor.id, '1EUR', '--out', 'gift.json');
     await must('ledger', 'sign', 'gift.json', ...as(2));
-    const { entries } = await readFrom(paris.gateway[1], '/v1/account/entries', noor);
-    const transfer = (entries as { kind: string }[]).find(({ kind }) => kind === 'refund');
-    expect(transfer).to.include({ micros: 1_000_000 }).and.not.have.property('limit');
+    const { entries } = await readFrom(paris.url, '/v1/account/entries', noor);
+    const [transfer] = (entries as { refund?: object }[]).flatMap(({ refund }) => refund ?? []);
+    expect(transfer).to.include({ micros: 1_000_000, limit: null });
   });
 
   it('takes signatures while a gateway is silent, but moves no credit until all gateways answer', async () => {
