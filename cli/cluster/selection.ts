@@ -3,6 +3,7 @@ import type { AdmissionChoices, AgendaItem } from '../../core/board/agenda.ts';
 import { countNeeded, signersOf } from '../../core/board/drafts.ts';
 import { ClusterError, fingerprintOf, type Card } from '../../core/board/shapes.ts';
 import { nodeNamesOf } from '../../core/board/supply.ts';
+import { maySign } from '../../core/board/waiting.ts';
 import type { Peer } from '../../core/kernel/peers.ts';
 import { PEER, TRUST_LEVELS } from '../../core/trust/attestation.ts';
 import { isRemoved } from '../../core/trust/genesis.ts';
@@ -13,6 +14,7 @@ import { UsageError } from '../terminal/usage.ts';
 import type { BoardView, Call, DraftItem } from './board-access.ts';
 import { chooseCharter, listCandidates } from './charter.ts';
 import { printDeadlines, printDraft, printItem } from './item-text.ts';
+import { listLogItems, printLogItem, type LogItem } from './log-documents.ts';
 import { draftCouncil, type CouncilChoices } from './council.ts';
 import { findBatchWarnings } from './batch-warnings.ts';
 import { isMeasure } from '../../core/economy/ledger/measures.ts';
@@ -26,6 +28,7 @@ export interface Choices extends CouncilChoices {
 export interface Selection {
   readonly items: AgendaItem[];
   readonly drafts: DraftItem[];
+  readonly logItems: LogItem[];
 }
 
 const LEVELS: readonly string[] = ['experimental', 'peer', 'community', 'verified'];
@@ -75,7 +78,7 @@ export async function select(
   const { board, agenda } = view;
   const approvals = readApprovals(choices);
   const listed = agenda.list(admissionChoicesOf(choices, PEER), approvals.has('renewal'));
-  const { items, drafts }: Selection = { items: [], drafts: [] };
+  const { items, drafts, logItems }: Selection = { items: [], drafts: [], logItems: [] };
   for (const [code, { typed, trust }] of approvals) {
     const isNamed = (one: { readonly code: string }): boolean => plain(one.code) === code;
     const item = listed.find(isNamed);
@@ -83,7 +86,9 @@ export async function select(
     const member = [...board.grants.values()].find(({ subject }) =>
       isNamed({ code: fingerprintOf(board.ids.idOf(subject)) }),
     );
-    if (item?.kind === 'admission')
+    const logItem = trust === undefined ? listLogItems(view.log).find(isNamed) : undefined;
+    if (logItem !== undefined) logItems.push(logItem);
+    else if (item?.kind === 'admission')
       items.push(withChoices(view, listed, item, { ...choices, trust: trust ?? choices.trust }));
     else if (member !== undefined) {
       printLine(describeAdmitted(view, member.subject, trust ?? choices.trust));
@@ -113,7 +118,7 @@ export async function select(
   const combined = agenda.combine(items, self);
   for (const item of combined) printItem(view, item);
   for (const draft of drafts) printDraft(view, draft);
-  return { items: combined, drafts };
+  return { items: combined, drafts, logItems };
 }
 
 /** Explains why a node that was admitted earlier needs no signature, and how to give it the `wanted` level. */
@@ -170,12 +175,13 @@ export async function ask(
   const { board, agenda, log } = view;
   const listed = agenda.list(admissionChoicesOf(choices, PEER));
   const waiting = view.drafts.filter(({ fault: error }) => error === '');
-  const { items, drafts }: Selection = { items: [], drafts: [] };
-  const [first] = [...listed, ...waiting];
+  const { items, drafts, logItems }: Selection = { items: [], drafts: [], logItems: [] };
+  const ofLog = listLogItems(log);
+  const [first] = [...listed, ...waiting, ...ofLog];
   if (first === undefined) {
     printLine('Nothing needs to be signed.');
     printDeadlines(view);
-    return { items, drafts };
+    return { items, drafts, logItems };
   }
   if (listed.every(({ kind }) => kind !== 'renewal')) printDeadlines(view);
   for (const item of listed) {
@@ -203,17 +209,23 @@ export async function ask(
       !draft.terms.charter?.council && draft.signers.length >= countNeeded(draft.terms, board.authority);
     if ((isComplete || !draft.signers.includes(self)) && (await askToSign('Sign'))) drafts.push(draft);
   }
+  for (const item of ofLog) {
+    printLine();
+    printLogItem(log, item);
+    const isAwaited = self !== null && maySign(item, self) && !item.signers.includes(self);
+    if (isAwaited && (await askToSign('Sign'))) logItems.push(item);
+  }
   printLine();
-  if (self !== null) return { items: agenda.combine(items, self), drafts };
+  if (self !== null) return { items: agenda.combine(items, self), drafts, logItems };
   printLine('Compare each fingerprint with the one that the other side sees.');
   printLine(`To sign, repeat this command with:\n  --key FOLDER --approve ${first.code}`);
-  return { items, drafts };
+  return { items, drafts, logItems };
 }
 
 /** Asks if an item that --approve names has a warning or is hard to undo. The operator may have seen only its code. */
 export async function confirmSelection(
   { agenda }: BoardView,
-  { items, drafts }: Selection,
+  { items, drafts }: Pick<Selection, 'items' | 'drafts'>,
   { yes }: YesOption,
 ): Promise<void> {
   const isHarmful = items.some(({ terms }) => findBatchWarnings(agenda, terms).length > 0);

@@ -23,6 +23,7 @@ import { printJson, refuseJson, type JsonOption } from '../terminal/json.ts';
 import { pendingToJson } from './board-json.ts';
 import { UsageError } from '../terminal/usage.ts';
 import { printSigned, signDraft } from './sign-draft.ts';
+import { requireGateway, signLogItem } from './log-documents.ts';
 import { completeFacts } from './draft-facts.ts';
 import { printStepsAfterAdmission } from '../terminal/next-steps.ts';
 import { counted } from '../../formats/quantity-text.ts';
@@ -68,12 +69,16 @@ export async function sign(file: string | undefined, options: SignOptions): Prom
   const isAsking = isInteractive() && options.key !== undefined && options.export === undefined;
   const key = isApproving || isAsking ? operatorKey(view!, options) : null;
   const self = key && ids.peerOf(key.id);
-  const { items, drafts } = await (isApproving
+  const { items, drafts, logItems } = await (isApproving
     ? select(view!, self!, options, call)
     : ask(view!, self, options, call));
+  for (const item of logItems) requireGateway(item, options);
   if (isApproving) await confirmSelection(view!, { items, drafts }, options);
   if (items.length > 0) view = await signItems(view!, items, key!, call);
   for (const draft of chartersLast(drafts)) view = await signDraft(view!, draft, key!, call, options);
+  // Without --approve, the operator has answered for each item already.
+  for (const item of logItems)
+    await signLogItem(item, { ...options, yes: options.yes === true || !isApproving });
   const target = options.export ?? (isOffline && items.length + drafts.length > 0 ? file : undefined);
   const ended = items.flatMap(({ kind, terms }) => (kind === 'ending' ? terms.revocations : []));
   const code = call === null || key === null ? 0 : await confirmEndings(view!, ended, key, options);

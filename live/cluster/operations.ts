@@ -33,11 +33,23 @@ export type Fields = Readonly<Record<string, unknown>>;
 /** For an operator or the node's owner: returns the board, with the decision log that is needed to verify it. */
 export function view(replica: BoardReplica): object {
   const { live, board, users } = replica;
-  const { format, node, wallMs, genesis, names, documents, tariffs } = describeDecisions(live);
+  const { format, node, wallMs, genesis, names, documents, endorsements, suspended, discarded, tariffs } =
+    describeDecisions(live);
   const states = listDraftStates(replica);
   return {
     format: 1,
-    decisions: { format, node, wallMs, genesis, names, documents, tariffs },
+    decisions: {
+      format,
+      node,
+      wallMs,
+      genesis,
+      names,
+      documents,
+      endorsements,
+      suspended,
+      discarded,
+      tariffs,
+    },
     admissionUs: live.driver.node.config.parameters.admissionUs,
     board: board.toJson(),
     draftStates: jsonOf(draftStatesShape, states, live.ids),
