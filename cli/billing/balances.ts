@@ -56,9 +56,14 @@ export async function checkSoleRefund(session: Session, refund: LedgerEntry<'ref
 
 async function readAfterWriting(session: Session, refund: LedgerEntry<'refund'>): Promise<LedgerReport> {
   const { caller, gatewayUrls, ids, log, ledger } = session;
-  if (!gatewayUrls.includes(caller.url)) {
+  if (!caller.card.types.includes('gateway')) {
     const gateway = await Caller.open(gatewayUrls[0], caller.identity, ids);
-    await new Treasurer(gateway, log, ledger.genesis).bring(refund).finally(() => gateway.close());
+    await new Treasurer(gateway, log, ledger.genesis).bring(refund).catch(ignoreOvertaken);
   }
   return readLedger(gatewayUrls, caller.identity, ids);
+}
+
+/** A gateway that has the other refund refuses this one, and then shows the other. */
+function ignoreOvertaken(error: unknown): void {
+  if (!(error instanceof CallFailed) || error.reason?.code !== 'refund-outdated') throw error;
 }

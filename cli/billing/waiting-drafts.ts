@@ -17,6 +17,7 @@ import { nameOfDocument } from '../../core/economy/ledger/names.ts';
 import { fieldsOf, fromJson, JsonError } from '../../live/base/json-shape.ts';
 import { callSigned, readFrom } from '../../live/client/caller.ts';
 import { readDraftFile } from '../../live/client/draft-file.ts';
+import type { RollbackCard } from '../../live/client/resubmission.ts';
 import { liveBoard } from '../../live/cluster/live-board.ts';
 import { readJsonInput } from '../terminal/files.ts';
 import { escapeControls, printError } from '../terminal/lines.ts';
@@ -53,7 +54,8 @@ export async function findWaitingDraft(
     ...(out === undefined ? await readBoard(session) : []),
     ...(out === undefined ? listDraftFiles() : [out]).flatMap((file) => tryDraftFile(session, file) ?? []),
   ];
-  const first = drafts.find(({ terms }) => isSameAct(session, wanted, terms.entry!));
+  const same = drafts.filter(({ terms }) => isSameAct(session, wanted, terms.entry!));
+  const first = await findFresh(session, same);
   if (first === undefined) return null;
   const hash = documentHashOf(first.terms, ids);
   return joinDrafts(
@@ -62,6 +64,16 @@ export async function findWaitingDraft(
     first,
     ...drafts.filter(({ terms }) => documentHashOf(terms, ids) === hash),
   );
+}
+
+/** Skips notices and erasure orders from before a restore, because the cluster may need fresh signatures for them (R6.1-14). */
+async function findFresh({ caller }: Session, drafts: readonly Draft[]): Promise<Draft | undefined> {
+  const dates = drafts.map(({ terms: { entry } }) =>
+    entry?.kind === 'notice' || entry?.kind === 'order' ? entry.wallUs : Infinity,
+  );
+  if (dates.every((wallUs) => wallUs === Infinity)) return drafts[0];
+  const rollback = (await caller.read('/v1/node'))['rollback'] as RollbackCard | null;
+  return drafts.find((_, i) => rollback === null || dates[i] > rollback.wallUs);
 }
 
 /** Two drafts of a measure or a reversal differ in the time of their commands, and two of a refund also in their limits. */

@@ -25,6 +25,7 @@ import { GOVERNANCE_SUBMIT, GOVERNANCE_SUBMITTED } from '../../core/governance/g
 import { documentOf } from '../../core/governance/log/archive.ts';
 import type { Peer } from '../../core/kernel/peers.ts';
 import type { Node } from '../../core/node/node-state.ts';
+import { needsFreshSignature } from '../../core/rollback/entries.ts';
 import { because, explain, type Reason } from '../../core/wording/reason.ts';
 import { readReply, sendRequest } from '../base/http-client.ts';
 import { fieldsOf, parseJson } from '../base/json-shape.ts';
@@ -90,6 +91,7 @@ export async function receiveDraft(replica: BoardReplica, draft: Draft): Promise
 
 function findError({ board, live }: BoardReplica, terms: DraftTerms): Reason | null {
   const { node } = live.driver;
+  if (terms.entry !== null && needsFreshSignature(node, terms.entry)) return because('needs-fresh-signature');
   const state = {
     pure: node.pure,
     founding: node.given.genesis,

@@ -155,7 +155,7 @@ describe("moving a member's credit", function () {
       expect((await must('cluster', 'sign', ...words, ...keyOf(2))).output).to.contain('through a gateway');
     expect((await cli('ledger', 'reverse', ...as(1))).output)
       .to.contain('(Vic)')
-      .and.not.contain('refunded to');
+      .and.not.match(/refunded to \w+ \(Vic\)/);
     await lyon.start().until(true);
     const entered = await eventually('the refund', () => must('cluster', 'sign', ...approve, ...as(1)));
     expect(entered.output).to.contain('The entry is in the ledger');
