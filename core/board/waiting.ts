@@ -37,7 +37,7 @@ export type WaitingTerms =
   | { readonly kind: 'settlement'; readonly entry: string };
 
 /** A number of signatures that must come from a set of operators. */
-export interface Quorum {
+interface Quorum {
   readonly operators: readonly Peer[];
   readonly needed: number;
 }

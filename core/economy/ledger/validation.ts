@@ -91,7 +91,7 @@ export function takesOneSignature(document: LedgerDocument): boolean {
  * R2-8: subscribers rely on a tariff once it is in force. So only the latest tariff can be reversed, and only before it begins or before the
  * first account is opened.
  */
-export function findReversalError(
+function findReversalError(
   { entryKind, entry }: Pick<Reversal, 'entryKind' | 'entry'>,
   { tariffs, subscriptions, reversed }: Pick<Records, 'tariffs' | 'subscriptions' | 'reversed'>,
   decided: DecidedTariffs | null,
