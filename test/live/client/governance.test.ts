@@ -237,7 +237,8 @@ describe('governance in a live cluster', function () {
     const [one] = federation.nodes;
     const leftOf = async (): Promise<number> =>
       (await readMetric(one!.url, 'certificate_expires_seconds'))['']!;
-    expect(await type('propose "Two leaves" --remove 2'), output).to.equal(0);
+    // Lena's admission raised the threshold to 3, and the launcher has only the founders' keys.
+    expect(await type('propose "Two leaves" --remove 2 --threshold 2'), output).to.equal(0);
     for (const key of ['1', '3', '~/lena'])
       expect(await type(`vote "Two leaves" yes --key ${key}`), output).to.equal(0);
     await decide(6);

@@ -42,7 +42,7 @@ describe('the removal of pod hosts that have the last replicas', function () {
     await asOwner(berlin, 'pod', 'write', 'letters', paris.ca);
     expectRefusal(await remove('Berlin', 'berlin'));
 
-    bonn = await hosts.init('bonn', 'pod-host', '--region', 'eu/de');
+    bonn = await hosts.init('bonn', 'gateway,pod-host', '--region', 'eu/de');
     await admit(cluster, bonn);
     await eventually('the move', async () => expectSuccess(await remove('Berlin', 'berlin')));
     expect((await asOwner(paris, 'pod', 'where', 'letters')).output).to.match(/bonn +eu\/de +1 version/);
@@ -59,7 +59,8 @@ describe('the removal of pod hosts that have the last replicas', function () {
     await bonn.stop('SIGKILL');
     const command = await eventually('the status', async () => {
       const remedies = (await statusOf(paris.folder)).problems.map(({ remedy }) => remedy);
-      return /gives up the files.*: watershed (propose .*)$/m.exec(remedies.join('\n'))![1];
+      const advice = /gives up the files.*: watershed (propose .*)$/m.exec(remedies.join('\n'));
+      return advice?.[1] ?? expect.fail(remedies.join('\n'));
     });
     expectRefusal(await remove('Bonn', 'bonn'));
     expectSuccess(await asOperator(...command.split(' '), '--yes'));
@@ -69,7 +70,7 @@ describe('the removal of pod hosts that have the last replicas', function () {
   itLong('is undone by a readmission, which brings the file back', async () => {
     expectSuccess(await asOperator('propose', 'Return', '--readmit-node', 'bonn'));
     await pass('Return');
-    bonn.start();
-    await asOwner(paris, 'pod', 'read', 'letters', '--out', join(hosts.root, 'letters.txt'));
+    await bonn.start().until(true);
+    await asOwner(bonn, 'pod', 'read', 'letters', '--out', join(hosts.root, 'letters.txt'));
   });
 });
