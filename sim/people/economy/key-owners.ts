@@ -40,6 +40,8 @@ export interface OwnedKey {
   /** The running gateways at which the key was last tried, and those that accepted it. */
   triedAt: readonly Machine[];
   acceptedAt: readonly Machine[];
+  /** In a federation that votes: the running gateways that last replied that they cannot verify the key. */
+  unverifiedAt: readonly Machine[];
   tries: number;
   uses: number;
   /** The time of the next submission or use. */
@@ -94,6 +96,7 @@ export class KeyOwners {
       revokedUs: null,
       triedAt: [],
       acceptedAt: [],
+      unverifiedAt: [],
       tries,
       uses: 0,
       dueUs: nowUs,
@@ -169,8 +172,12 @@ export class KeyOwners {
 
   /** Tries each key that may be revoked or voided at every running gateway, as a thief would. This sends no message and changes no node. */
   tryRevoked(): void {
-    const { faults, orders } = this.world;
+    const { faults, orders, scopes } = this.world;
     for (const key of this.keys) {
+      if (scopes.length > 0)
+        key.unverifiedAt = this.gatewaysOf(key.cluster).filter(
+          (gateway) => gateway.isUp && this.statusAt(gateway, key.id) === 'unverified',
+        );
       if (key.revokedUs === null && faults.salvages.length === 0 && !orders.hasSanctions) continue;
       key.triedAt = this.gatewaysOf(key.cluster).filter(({ isUp }) => isUp);
       key.acceptedAt = key.triedAt.filter((gateway) => this.statusAt(gateway, key.id) === 'active');

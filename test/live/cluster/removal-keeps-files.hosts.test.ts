@@ -53,6 +53,9 @@ describe('the removal of pod hosts that have the last replicas', function () {
     expectRefusal(await remove('Bonn', 'bonn'));
     await pass('Berlin');
     await berlin.stop();
+    await eventually("berlin's retirement", async () =>
+      expect((await remove('Bonn', 'bonn')).output).not.to.contain('without a majority'),
+    );
   });
 
   itLong('knows the files of a dead host, whose loss the command in the status names', async () => {

@@ -13,22 +13,22 @@ const OUTAGE_US = 4 * SECOND_US;
 
 /** Watches that the removal of up to half of the key hosts stops no API key (R8.2-13). */
 export class RemovalWatch {
-  /** The keys that every host has accepted before any removal. */
+  /** The keys that every gateway could verify for a whole round before any removal. */
   private readonly served = new Set<OwnedKey>();
-  private readonly outages = new ConditionTimers();
+  private readonly spells = new ConditionTimers();
 
   /** Returns the gateways that should accept the key, but have been unable to verify it for some time. */
   findRefusing(world: World, key: OwnedKey, hosts: readonly Machine[]): Machine[] {
-    const { writtenDecisions: decisions, orders, scopes, nowUs } = world;
+    const { writtenDecisions: decisions, scopes, nowUs } = world;
     if (scopes.length === 0) return [];
     const staying = hosts.filter((host) => !decisions.wasRemoved(host, nowUs));
     const removed = hosts.filter((host) => !staying.includes(host));
     const isSound =
       quietForUs(world, staying) > ROUND_US &&
       staying.every((host) => isInService(world, host) && !hasLostData(host));
-    const statusAt = (host: Machine): string => orders.keyOwners.statusAt(host, key.id);
     if (removed.length === 0) {
-      if (isSound && hosts.every((host) => statusAt(host) === 'active')) this.served.add(key);
+      const state = isSound && key.isSettled && key.unverifiedAt.length === 0 ? 'served' : '';
+      if (this.spells.lastUs(world, key.id, state) >= ROUND_US) this.served.add(key);
       return [];
     }
     const isOwed =
@@ -37,9 +37,9 @@ export class RemovalWatch {
       removed.length <= staying.length &&
       staying.every((host) => removed.every((other) => decisions.knowsOfRemoval(host, nowUs, other)));
     return staying.filter((host) => {
-      const isRefusing = isOwed && host.spec.types.includes('gateway') && statusAt(host) === 'unverified';
+      const isRefusing = isOwed && key.unverifiedAt.includes(host);
       return (
-        this.outages.lastUs(world, `${host.spec.name} ${key.id}`, isRefusing ? 'refused' : '') > OUTAGE_US
+        this.spells.lastUs(world, `${host.spec.name} ${key.id}`, isRefusing ? 'refused' : '') > OUTAGE_US
       );
     });
   }
