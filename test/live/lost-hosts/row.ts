@@ -47,7 +47,7 @@ async function checkOneProblem(pilot: Pilot, gone: readonly string[]): Promise<v
 
 function checkResetCloses(transcript: string): void {
   if (!transcript.includes('The majority was reset, and')) return;
-  expect(transcript).to.match(/The majority was reset, and.*The cluster has lost records, and is closed/s);
+  expect(transcript).to.match(/The majority was reset, and.*\$ watershed ledger accounts/s);
 }
 
 async function checkFiles(pilot: Pilot, gone: readonly string[]): Promise<void> {
