@@ -19,6 +19,36 @@ describe('R8.2-12: lost validators in a simulation', () => {
       expect(node.config.parameters.retries, spec.name).to.equal(4);
   });
 
+  it('a recovery keeps a decision that a signer has read, and a member without it fails the run', () => {
+    const { world } = simulate(
+      load(`
+scenario: kept-decision
+duration: 100s
+include: [regions.yaml]
+governance:
+  ballot: 8s
+  recovers: 5s
+  proposals: [{ at: 15s, parameters: { retries: 5 } }, { at: 32s, parameters: { retries: 4 } }]
+clusters:
+  france: { region: eu/fr, operators: { count: 3 }, nodes: { node: { types: [gateway, index], count: 5 } } }
+faults:
+  - cut: { between: [[france/node-1, france/node-2], [france/node-3, france/node-4, france/node-5]] }
+    at: 14s
+    for: 22s
+  - { crash: [france/node-1, france/node-2], at: 36s }
+`),
+    );
+    const members = world.machines.slice(2);
+    const { archive } = decisionsOf(members[0]!)!;
+    expect(archive.decisions.map(({ entry }) => entry.continuedWallUs !== null).slice(0, 2)).to.deep.equal([
+      false,
+      true,
+    ]);
+    expect(missingDecisions(world, members)).to.deep.equal([]);
+    archive.chain = { ...archive.chain, names: archive.chain.names.with(1, 'another') };
+    expect(missingDecisions(world, members.slice(0, 1)).join()).to.contain('does not apply decision 1');
+  });
+
   it('operators do not continue the log on a node that the recovery phase leaves faulty', () => {
     const scenario = load(`
 scenario: deaf-validator
