@@ -71,11 +71,25 @@ export async function settleFork(
     },
   });
   if (!isNew) printLine('You had already chosen this decision.');
-  const { log: read } = await context.at.read(log.ids);
+  const own = choicesIn(fork, readOwnChoices(folder, log.ids).filter(isOwn));
+  await reportOutcome(context, log, { ...known, choices: [...choices, ...own] });
+}
+
+/** Reads the log again, and says whether the fork in `log` is settled. */
+async function reportOutcome(
+  context: TrustContext,
+  log: DecisionLog,
+  { fork, choices }: ForkChoices,
+): Promise<void> {
+  const { log: read } = await context.at.read(log.ids).catch((error: unknown) => {
+    // The settlement may have discarded the decision that admitted this operator.
+    if (error instanceof CallFailed && findSettled(fork, choices) !== undefined) return { log };
+    throw error;
+  });
   const resolutions = openDocumentsOf(read.archive!, 'resolution');
   const settled = findSettled(fork, [...choices, ...choicesIn(fork, resolutions)]);
-  // A node without a fork has always applied its branch. Otherwise it may know more than this command.
-  const kept = log === context.log ? read.archive!.chain.names.at(fork.height) : settled;
+  // A node without a fork has always applied its own branch, so only the signatures tell.
+  const kept = log === context.log && read !== log ? read.archive!.chain.names.at(fork.height) : settled;
   if (kept !== undefined)
     return printLine(
       `The fork is settled: ${kept.slice(0, 8)} is decision ${fork.height}. Propose any discarded changes again.`,

@@ -163,6 +163,7 @@ const ROLE_NAMES: Readonly<Record<Role, string>> = {
   locked: 'locked accounts',
   key: 'API keys',
   operator: 'operators in office',
+  contested: 'operators in a branch of a fork',
   publisher: 'model publishers',
   attestor: 'attestors',
   auditor: 'auditors',

@@ -1,5 +1,8 @@
 /** The roles that a caller can have. The route policy (route-policy.ts) grants routes to roles. */
 import { recordsOf, subscriptionOf } from '../../../core/economy/ledger/accounts.ts';
+import { openDocumentsOf } from '../../../core/governance/log/archive.ts';
+import { openForkOf } from '../../../core/governance/log/decisions.ts';
+import { clusterArchiveOf } from '../../../core/governance/state.ts';
 import type { Peer } from '../../../core/kernel/peers.ts';
 import type { Node } from '../../../core/node/node-state.ts';
 import {
@@ -18,6 +21,7 @@ import { findLockError } from '../../../core/economy/ledger/restrictions.ts';
  * - `locked`: has an account that an operator has locked, and may only read why.
  * - `key`: presents a valid API key.
  * - `operator`: is an operator in office.
+ * - `contested`: is an operator only in a suspended branch of a fork, and may take part in settling it.
  * - `publisher`: may publish models.
  * - `attestor`: may change trust levels.
  * - `auditor`: may sign audits of nodes.
@@ -31,6 +35,7 @@ export type Role =
   | 'locked'
   | 'key'
   | 'operator'
+  | 'contested'
   | 'publisher'
   | 'attestor'
   | 'auditor'
@@ -49,9 +54,20 @@ export function rolesOf(node: Node, peer: Peer): Role[] {
   else if (subscriptionOf(node, peer, wallUs) !== null) roles.push('user');
   else if (subscriptions.some(({ fromWallUs }) => fromWallUs <= wallUs)) roles.push('former');
   if (isOperatorInOffice(node.config, peer)) roles.push('operator');
+  else if (isContested(node, peer)) roles.push('contested');
   if (isPublisher(node.config, peer)) roles.push('publisher');
   if (isAttestor(node.config, peer)) roles.push('attestor');
   if (isAuditor(node.config, peer)) roles.push('auditor');
   if (isAdmin(node.config, peer)) roles.push('admin');
   return roles;
+}
+
+function isContested(node: Node, peer: Peer): boolean {
+  const archive = clusterArchiveOf(node);
+  if (archive === null) return false;
+  // Following the branches is costly, so first look for a change that names the key.
+  const changes = openDocumentsOf(archive, 'decision').flatMap(({ entry }) => entry.proposal?.changes ?? []);
+  const fork = changes.some(({ subject }) => subject === peer) ? openForkOf(node.pure, archive) : null;
+  const heads = fork?.branches.flatMap((branch) => branch.heads) ?? [];
+  return heads.some((head) => fork!.entries.get(head)!.voters.includes(peer));
 }

@@ -68,14 +68,18 @@ export const ROUTES: readonly RouteRule[] = [
   { method: 'get', path: '/v1/settlements', allow: ['operator'] },
   { method: 'get', path: '/v1/trust', allow: ['operator', 'attestor', 'auditor'] },
 
-  { method: 'get', path: '/v1/members', allow: PEOPLE },
+  { method: 'get', path: '/v1/members', allow: [...PEOPLE, 'contested'] },
   // The member applies this table to the relayed request again.
-  { method: 'all', path: '/v1/members/:id/*path', allow: PEOPLE },
+  { method: 'all', path: '/v1/members/:id/*path', allow: [...PEOPLE, 'contested'] },
   // The core accepts orders about the node's models and pods only from an admin.
-  { method: 'post', path: '/v1/envelopes', allow: [...USERS, 'publisher', 'attestor', 'auditor', 'admin'] },
+  {
+    method: 'post',
+    path: '/v1/envelopes',
+    allow: [...USERS, 'contested', 'publisher', 'attestor', 'auditor', 'admin'],
+  },
   { method: 'post', path: '/v1/vouches', allow: ['admin'] },
 
-  { method: 'get', path: '/v1/decisions', allow: CLUSTER_READERS },
+  { method: 'get', path: '/v1/decisions', allow: [...CLUSTER_READERS, 'contested'] },
   {
     method: 'post',
     path: '/v1/decisions',
