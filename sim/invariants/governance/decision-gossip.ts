@@ -87,7 +87,9 @@ export class DecisionGossipCheck extends InternalCheck {
       return;
     }
     const shared = names.filter((name) => open.has(name)).length;
-    const documents = Math.min(MAX_SENT, open.size - shared + Math.max(0, chain.names.length - entries));
+    // During a fork, the other node lists the entries beyond its log that it already has.
+    const lacked = chain.names.slice(entries).filter((name) => !names.includes(name));
+    const documents = Math.min(MAX_SENT, open.size - shared + lacked.length);
     const lacksSome = names.some((name) => !open.has(name) && !chain.names.includes(name));
     const isNaming = step === NAMES && (lacksSome || entries > chain.names.length);
     this.owed = { ...owed, documents, isNaming };
