@@ -17,8 +17,13 @@ import { countSigners } from '../trust/signatures.ts';
 import { codeOf } from '../wording/reason.ts';
 import { readLog, type Reader } from './reported-log.ts';
 import { mergeReport, RefusedReport, type Receiver } from './reports.ts';
-import type { Report } from './shapes.ts';
+import type { Partner, Report } from './shapes.ts';
 import { contactsOf, knownLogOf } from './standing.ts';
+
+/** Returns the log to send to the bridge of an accepted report that lacks decisions, e.g. ones that are not in force yet. */
+export function findLongerLog({ standing }: Partner): string | undefined {
+  return standing?.decisions || undefined;
+}
 
 /** Returns the log to send to the bridge of a refused report, or null if the refusal has another cause. */
 export function findLostLog(receiver: Receiver, report: Report): string | null {

@@ -7,6 +7,7 @@ import { documentsToJson, readDocuments } from '../folder/documents.ts';
 import { describeDecisions } from '../http/cluster/decisions-http.ts';
 import { findUsable, formatInvitation, issue, parseInvitation } from './invitations.ts';
 import { currentRecordOf } from '../../core/board/relations.ts';
+import { findLongerLog } from '../../core/board/lost-decisions.ts';
 import { RefusedReport } from '../../core/board/reports.ts';
 import type { BoardReplica } from './board-replica.ts';
 import {
@@ -194,7 +195,11 @@ export function report(replica: BoardReplica, body: Fields, id: string): object 
     replica.store();
   }
   partners.receiveCouncils(genesis, body['councils']);
-  return { report: partners.reportFor(genesis), councils: partners.councilsFor(genesis) };
+  return {
+    report: partners.reportFor(genesis),
+    councils: partners.councilsFor(genesis),
+    lostLog: findLongerLog(board.partners.get(genesis)!),
+  };
 }
 
 function checkMember({ isMember, isRunning, live }: BoardReplica): void {

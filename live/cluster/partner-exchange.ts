@@ -64,12 +64,12 @@ export class PartnerExchange {
   async exchange(genesis: string, contact: Contact, secret?: string): Promise<void> {
     const body = { report: this.reportFor(genesis), councils: this.councilsFor(genesis), secret };
     const answer = await callPeer(this.live.identity, contact, 'report', body);
-    if (typeof answer['lostLog'] === 'string') {
-      await this.submitLostLog(answer['lostLog']);
+    const { lostLog } = answer;
+    if (typeof lostLog === 'string') await this.submitLostLog(lostLog);
+    if (lostLog !== undefined && answer['report'] === undefined)
       throw new ClusterError(
         `${contact.address} refuses the report, because it has seen decisions that this cluster lacks; if \`watershed decisions\` shows a conflict, settle it`,
       );
-    }
     this.receive(answer['report'], (sender) => {
       if (sender !== genesis)
         throw new ClusterError(`${contact.address} does not belong to the expected cluster`);

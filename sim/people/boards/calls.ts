@@ -28,7 +28,7 @@ import { isStarted, memberStateOf } from '../../../core/membership/members.ts';
 import { certificateShape, type Certificate } from '../../../core/schema/admission-documents.ts';
 import type { World } from '../../world/world.ts';
 import type { Actor } from '../population.ts';
-import { findLostLog } from '../../../core/board/lost-decisions.ts';
+import { findLongerLog, findLostLog } from '../../../core/board/lost-decisions.ts';
 import type { Replica } from './replica.ts';
 
 /** The requests and replies of the routes under /v1/cluster, in the world's peer numbers. */
@@ -37,7 +37,7 @@ type Message =
   | { readonly kind: 'pull'; readonly digest: string; readonly board: BoardContents }
   | { readonly kind: 'push' | 'apply'; readonly board: BoardContents }
   | { readonly kind: 'admit'; readonly certificate: Certificate; readonly board: BoardContents }
-  | { readonly kind: 'report' | 'reply'; readonly report: Report }
+  | { readonly kind: 'report' | 'reply'; readonly report: Report; readonly lostLog?: string }
   | { readonly kind: 'lost-log'; readonly decisions: string }
   | { readonly kind: 'revocations'; readonly delivery: Delivery }
   | { readonly kind: 'receipt'; readonly receipt: Receipt };
@@ -210,11 +210,16 @@ function receive({ open, from, to, message }: Flight, nowUs: number): Message | 
         const decisions = findLostLog(board, to.translate(reportShape, message.report));
         return decisions !== null && { kind: 'lost-log', decisions };
       }
-      return { kind: 'reply', report: to.translate(reportShape, to.reportFor(from.board.genesis)) };
+      return {
+        kind: 'reply',
+        report: to.translate(reportShape, to.reportFor(from.board.genesis)),
+        lostLog: findLongerLog(board.partners.get(from.board.genesis)!),
+      };
     case 'lost-log':
       to.submitLostLog(message.decisions);
       return false;
     case 'reply':
+      if (message.lostLog !== undefined) to.submitLostLog(message.lostLog);
       return board.tryReport(to.translate(reportShape, message.report));
     case 'revocations':
       return receiveRevocations(to, to.translate(deliveryShape, message.delivery), sender, nowUs);

@@ -168,7 +168,9 @@ describe('R8.2-12: `appoint --recover`', function () {
       const [, removal] = /(\w{8}) +passed +Removal/.exec(listed.slice(listed.indexOf('These decisions')))!;
       const [, recovery] = /(\w{8}) +continued by/.exec(listed)!;
       const { output: status } = await cli('node', 'status', b.folder);
-      expect(status).to.contain('contradicts').and.not.contain('--recover');
+      expect(status)
+        .to.contain('contradicts')
+        .and.not.match(/Recover the validators|run: watershed appoint/);
 
       await must('settle', recovery!, ...as(1, a));
       expect((await must('settle', removal!, ...as(2, b))).output).to.match(

@@ -38,7 +38,10 @@ describe('a cluster that has lost a decision with its validator', function () {
     await paris.stop('SIGKILL');
     await lyon.start().until(true);
     await eventually('the returned decision', async () =>
-      expect((await must('decisions', '--key', copy, ...lyon.gateway)).output).to.match(/passed +Hidden/),
+      expect(
+        (await must('decisions', '--key', copy, ...lyon.gateway)).output,
+        lyon.log.slice(-1500),
+      ).to.match(/passed +Hidden/),
     );
   });
 });
