@@ -82,7 +82,7 @@ export function verifyLog(
 }
 
 /** Stores entries that do not follow any entry of the log. They are verified whenever their branch is followed. */
-export function addLaterEntries(keeper: ArchiveContext, later: readonly Decision[]): void {
+function addLaterEntries(keeper: ArchiveContext, later: readonly Decision[]): void {
   for (const decision of later)
     if (!keeper.archive.chain.names.includes(decision.entry.before))
       storeDocument(keeper, nameOf(keeper.pure, 'entry', decision.entry), documentOf({ decision }));
