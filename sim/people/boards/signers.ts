@@ -190,10 +190,12 @@ export class Signers implements Actor {
     return true;
   }
 
-  /** Operators notice a change of operators, and that the node they used has had a fault or is no longer a member. */
+  /** Operators notice a change of operators, and that the node they used has had a fault, has left or was removed. */
   private mayHaveFailed({ machine, fromWallUs, atUs }: Action, { authority }: Board): boolean {
     const { world } = this;
     if (fromWallUs < presentSinceWallUs(authority) || !isStarted(machine.node)) return true;
+    // A removed node may not know of its removal, and then accepts signatures that it cannot pass on.
+    if (world.settlements.wasRemoved(machine, world.nowUs)) return true;
     const wasCutOff = (other: Machine): boolean =>
       hadLinkFault(world, machine, other, atUs) || hadLinkFault(world, other, machine, atUs);
     return (
