@@ -261,19 +261,21 @@ export function completeWrite(world: World, machine: Machine, { n }: Envelope): 
         record: disk.records.get(key) ?? null,
         isRotten: disk.isRotten(key),
       });
-    if (record?.podStaged) repairChunks(disk, key, record.podStaged.chunks);
+    if (record?.podStaged) repairChunks(disk, key, record.podStaged);
     put(disk, key, record, false);
   }
   disk.records.share(world.identities.alike);
   return !hitsCrashPoint(world, machine, 'before-ack');
 }
 
-/** Writes the chunks that a staged record newly names from memory, over any damaged ones. */
-function repairChunks(disk: SimulatedDisk, key: string, chunks: readonly Ref[]): void {
+/** Writes the chunks that a staged record newly names or lists as damaged from memory, over any damaged ones. */
+function repairChunks(disk: SimulatedDisk, key: string, staged: NonNullable<DiskRecord['podStaged']>): void {
   if (!disk.hasDamage) return;
   const before = disk.records.get(key)?.podStaged?.chunks ?? [];
-  for (const { hash } of chunks)
-    if (disk.podBuffer.has(hash) && before.every((one) => one.hash !== hash)) disk.damaged.delete(hash);
+  for (const { hash } of staged.chunks) {
+    const isWritten = staged.damaged.includes(hash) || before.every((one) => one.hash !== hash);
+    if (isWritten && disk.podBuffer.has(hash)) disk.damaged.delete(hash);
+  }
 }
 
 /** Applies a power loss: unsynced and falsely synced writes are lost, and a write in progress may be torn. */

@@ -69,8 +69,10 @@ export class ReadResultsCheck extends InternalCheck {
     const known = policiesOn(machine, pod.id);
     if (known === null || known.deletion !== null) return;
     this.checked++;
+    // A void authorisation stays on the disk until the pod's next change.
     const patterns = known.consentLog.patterns.filter(
-      ({ terms }) => terms.delegate === asker || terms.proposer === asker,
+      ({ terms }) =>
+        (terms.delegate === asker || terms.proposer === asker) && !mayBeVoid(world, terms.wallUs),
     );
     const { wallUs } = world.stepper.clockOf(machine);
     const matters = known.consentLog.matters.filter(
@@ -79,7 +81,6 @@ export class ReadResultsCheck extends InternalCheck {
         patterns.some(
           ({ terms: of }) =>
             of.untilWallUs > wallUs &&
-            !mayBeVoid(world, of.wallUs) &&
             of.delegate === asker &&
             of.use === terms.use &&
             of.purpose === terms.purpose,
