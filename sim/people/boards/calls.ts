@@ -37,7 +37,7 @@ type Message =
   | { readonly kind: 'pull'; readonly digest: string; readonly board: BoardContents }
   | { readonly kind: 'push' | 'apply'; readonly board: BoardContents }
   | { readonly kind: 'admit'; readonly certificate: Certificate; readonly board: BoardContents }
-  | { readonly kind: 'report' | 'reply'; readonly report: Report; readonly lostLog?: string }
+  | { readonly kind: 'report' | 'reply'; readonly report: Report; readonly lostLog?: string | undefined }
   | { readonly kind: 'lost-log'; readonly decisions: string }
   | { readonly kind: 'revocations'; readonly delivery: Delivery }
   | { readonly kind: 'receipt'; readonly receipt: Receipt };
