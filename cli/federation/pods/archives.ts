@@ -1,4 +1,5 @@
 /** The `watershed pod` subcommands that export and import archives, and transfer them to and from Solid servers. */
+import { AsyncLocalStorage } from 'node:async_hooks';
 import { isPatternSigned } from '../../../core/consent/consent-log.ts';
 import type { Pattern } from '../../../core/schema/consent-documents.ts';
 import type { Receipt } from '../../../core/schema/pod-records.ts';
@@ -54,11 +55,12 @@ const MOST_NAMES = 10;
 const PRIVATE_KEY = /^-----BEGIN [A-Z ]*PRIVATE KEY-----/;
 
 /** The files that the running command has open. */
-const opened: FileSource[] = [];
+const opened = new AsyncLocalStorage<FileSource[]>();
 
 async function hold(opening: Promise<FileSource>): Promise<ByteSource> {
-  opened.push(await opening);
-  return opened.at(-1)!;
+  const file = await opening;
+  opened.getStore()!.push(file);
+  return file;
 }
 
 async function readArchiveFile(owner: PodOwner, file: string): ReturnType<typeof openArchive> {
@@ -71,10 +73,11 @@ async function readArchiveFile(owner: PodOwner, file: string): ReturnType<typeof
 
 /** Runs `act`, and closes its files. */
 export async function withArchiveFiles(act: () => Promise<number>): Promise<number> {
+  const files: FileSource[] = [];
   try {
-    return await act().finally(endProgress);
+    return await opened.run(files, act).finally(endProgress);
   } finally {
-    for (const file of opened.splice(0)) await file.close();
+    for (const file of files) await file.close();
   }
 }
 

@@ -58,6 +58,7 @@ describe('the route policy of a node made by node init', function () {
       'GET /v1/health',
       'GET /v1/node',
       'POST /v1/vouchers',
+      'POST /v1/decisions',
       'GET /member{/:file}',
       'ALL /dashboard{/*rest}',
       'POST /v1/cluster/apply',
