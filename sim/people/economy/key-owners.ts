@@ -199,9 +199,11 @@ export class KeyOwners {
   }
 
   /** Returns the set of key hosts that a node has on its disk. */
-  hostSetOnDisk({ disk, node }: Machine): StoredHostSet | null {
-    const stored = disk.records.get('api-keys/own')?.feature?.document;
-    return stored === undefined ? null : (readDocument(node.pure, savedShape, stored)?.majority ?? null);
+  hostSetOnDisk(machine: Machine): StoredHostSet | null {
+    const stored = machine.disk.records.get('api-keys/own')?.feature?.document;
+    return stored === undefined
+      ? null
+      : (readDocument(machine.node.pure, savedShape, stored)?.majority ?? null);
   }
 
   private gatewaysOf(cluster: number): Machine[] {
