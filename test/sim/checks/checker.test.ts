@@ -122,6 +122,7 @@ const IDLE = [
   'ledger-validation',
   'usage-replication',
   'ledger-persistence',
+  'signed-entries-survive',
   'ledger-shown',
   'ledgers-compared',
   'priority-assignment',

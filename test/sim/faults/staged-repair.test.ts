@@ -20,6 +20,7 @@ describe('a simulated disk', () => {
       disk.writes = [{ n: done.n, writes: [{ key: stagedKey(pod), record }] }];
       completeWrite(world, host, done);
     };
+    disk.clearMemory();
     stage([]);
     disk.damaged.add(chunk.hash);
     stage([chunk.hash]);
