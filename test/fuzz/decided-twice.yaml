@@ -1,5 +1,5 @@
-# The only validator of a cluster is restored from a backup while no node can send it its later decisions.
-# Its operator appoints it again without waiting for those nodes, which forks the log.
+# The only validator of a cluster loses synced writes while no node can send it its later decisions.
+# It cannot know of the loss, so its next decision forks the log.
 
 scenario: decided-twice
 about: A lone validator loses a decision and makes a conflicting one. The fork is detected when the partition heals.
@@ -18,7 +18,8 @@ clusters:
         - { at: 45s, parameters: { retries: 4 } }
 
 faults:
-  - { restore: france/teller-1, at: 12s, for: 25s }
+  - { lostWrite: france/teller-1, at: 12s, for: 26s }
+  - { restart: france/teller-1, at: 37s }
   - { cut: { between: [france/teller-1, france/other] }, at: 35s, for: 40s }
 
 expect:

@@ -11,9 +11,10 @@ const NEEDED_US = 30 * SECOND_US;
 const MAX_NODES = 40;
 
 /**
- * In a quarter of the seeds, forks the decision log of a cluster with a single operator. Its only validator is restored
- * from a backup during a network partition, and its impatient operator has it make a second decision at the same height.
- * When the partition heals, the nodes must detect the fork and follow the operator's resolution.
+ * In a quarter of the seeds, takes a decision from the only validator of a cluster during a network partition, and
+ * proposes another. A validator that is restored from a backup must wait for its peers (R6.1-14). One whose disk has lost
+ * synced writes cannot know that, and forks the log. When the partition heals, the nodes must then detect the fork and
+ * follow the operator's settlement.
  */
 export function drawFork(
   { clusters, nodes, seed, durationUs }: ResolvedScenario,
@@ -42,11 +43,16 @@ export function drawFork(
   const { tellers: validators } = usual;
   const sides = { from: [...validators], to: namesIn(cluster.name).filter((name) => name !== validators[0]) };
   const span = { atUs: backupUs + 8 * SECOND_US, untilUs: backupUs + (20 + draw(4)) * SECOND_US };
+  const lostUs = backupUs + 9 * SECOND_US;
+  const losses: ResolvedFault[] =
+    draw(1) === 0
+      ? [{ kind: 'restore', atUs: backupUs, untilUs: lostUs, nodes: [...validators] }]
+      : [
+          { kind: 'lostWrite', atUs: backupUs, untilUs: lostUs + 1, nodes: [...validators] },
+          { kind: 'restart', atUs: lostUs, nodes: [...validators] },
+        ];
   return {
     deciding: { [cluster.name]: withAgenda(usual, usual.fromUs, items, durationUs) },
-    faults: [
-      { kind: 'restore', atUs: backupUs, untilUs: backupUs + 9 * SECOND_US, nodes: [...validators] },
-      { kind: 'cut', ...span, ...sides, bothWays: true },
-    ],
+    faults: [...losses, { kind: 'cut', ...span, ...sides, bothWays: true }],
   };
 }

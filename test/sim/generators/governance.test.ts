@@ -18,17 +18,21 @@ function seededCopies(name: string, durationUs: number) {
 describe('governance generators', function () {
   this.timeout(120_000);
 
-  it('fork a decision log, and all nodes end on one branch', () => {
-    const forkOf = (one: (typeof copies)[number]) => drawFork(one, swarmOf(one));
-    const copies = seededCopies('neighbour-owes', 70e6);
-    const scenario = copies.find((one) => forkOf(one) !== null)!;
-    const simulation = simulate(underSchedule(scenario, { ...forkOf(scenario)!, malice: [] }));
-    const { world, checker } = simulation;
-    expect(simulation.verdict().reasons).to.deep.equal([]);
-    expect(checker.witnesses(world)).to.have.property('decision-contested');
-    const heads = world.machines.flatMap((machine) => decisionsOf(machine)?.archive.chain.head ?? []);
-    expect(new Set(heads).size).to.equal(1);
-  });
+  for (const [title, loss, isForked] of [
+    ['fork a decision log by losing synced writes', 'lostWrite', true],
+    ['restore a sole validator without forking its log', 'restore', false],
+  ] as const)
+    it(`${title}, and all nodes end on one branch`, () => {
+      const forkOf = (one: (typeof copies)[number]) => drawFork(one, swarmOf(one));
+      const copies = seededCopies('neighbour-owes', 70e6);
+      const scenario = copies.find((one) => forkOf(one)?.faults.some(({ kind }) => kind === loss))!;
+      const simulation = simulate(underSchedule(scenario, { ...forkOf(scenario)!, malice: [] }));
+      const { world, checker } = simulation;
+      expect(simulation.verdict().reasons).to.deep.equal([]);
+      expect('decision-contested' in checker.witnesses(world)).to.equal(isForked);
+      const heads = world.machines.flatMap((machine) => decisionsOf(machine)?.archive.chain.head ?? []);
+      expect(new Set(heads).size).to.equal(1);
+    });
 
   it('lead a council to change the protocol and release a model within a short run', () => {
     const scenario = seededCopies('protocol-change-waits', 45e6).find((one) => {
