@@ -22,7 +22,7 @@ import { knownContactsOf } from '../membership/push-pull.ts';
 import { viewPodHosts } from '../pods/metadata/majority.ts';
 import { NODE_TYPES } from '../schema/manifest.ts';
 import { isRemoved } from '../trust/genesis.ts';
-import { isTooFarAhead } from '../voiding/voiding.ts';
+import { isTooFarAhead, NOTHING_VOIDED } from '../voiding/voiding.ts';
 import { ROLLBACK_REPORT, type RollbackReport } from './messages.ts';
 import { isStoring, rollbacksOf, type Rollback, type RollbackStep } from './state.ts';
 import { declareRollback, dropStaleMark, endMark, mergeRollback, openIfComplete } from './transitions.ts';
@@ -97,7 +97,8 @@ export function onReport(step: RollbackStep, report: RollbackReport, from: Peer)
   const { node, now } = step;
   const { markWallUs, rollback, wantsReply } = report;
   if (wantsReply) sendReport(step, from, false);
-  if (isTooFarAhead(now, Math.max(markWallUs ?? 0, rollback?.wallUs ?? 0))) return;
+  const { grantsWallUs, keysWallUs } = rollback?.voided ?? NOTHING_VOIDED;
+  if (isTooFarAhead(now, Math.max(markWallUs ?? 0, rollback?.wallUs ?? 0, grantsWallUs, keysWallUs))) return;
   const isWaiting = Boolean(step.state?.mark);
   const isBelieved = HOST_TYPES.some((type) => hasMemberType(node, from, type));
   if (isWaiting) {

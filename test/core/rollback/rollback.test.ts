@@ -3,10 +3,11 @@ import fc from 'fast-check';
 import { DOCUMENTS } from '../../../core/documents/documents.ts';
 import type { LedgerDocument } from '../../../core/economy/ledger/documents.ts';
 import { reversalOf } from '../../../core/economy/ledger/records.ts';
+import { ROLLBACK_REPORT } from '../../../core/rollback/messages.ts';
 import { POD_READ, RESET_MAJORITY } from '../../../core/schema/kinds.ts';
 import { PodOwner, signConsent, signPolicy } from '../../support/pods.ts';
 import { itProperty } from '../../support/property.ts';
-import { SECOND_US } from '../../support/rig.ts';
+import { envelopeOf, SECOND_US } from '../../support/rig.ts';
 import { DAY_US, HOSTS, MeasuredCluster, OPERATORS, outcomeOf } from '../economy/measured-cluster.ts';
 import { backUp, reopen, resubmit, sendEntries, state, stateOf } from './restores.ts';
 
@@ -105,6 +106,21 @@ describe('a restored node', () => {
     expect(stateOf(cluster, 'front')).to.equal('none');
     expect(cluster.read(cluster.ben)).to.equal('ok');
   });
+});
+
+describe('a key host’s report of a rollback', () => {
+  for (const field of ['grantsWallUs', 'keysWallUs'])
+    it(`is ignored if its ${field} would void all future access`, () => {
+      const cluster = new RestoredCluster();
+      const voided = { grantsWallUs: 0, keysWallUs: 0, [field]: Number.MAX_SAFE_INTEGER };
+      const progress = { firstTerm: 0, resubmitted: [], waived: [], isOpen: false };
+      const rollback = { wallUs: cluster.wallUs, voided, ...progress };
+      const report = { markWallUs: null, rollback, ledgerSum: 0, logLength: 0, wantsReply: false };
+      cluster.deliver(envelopeOf(ROLLBACK_REPORT, cluster.peer(HOSTS[0]), cluster.peer('front'), report));
+      cluster.wait(3);
+      expect(ALL.map((name) => stateOf(cluster, name))).to.deep.equal(ALL.map(() => 'none'));
+      expect(cluster.read(cluster.ben)).to.equal('ok');
+    });
 });
 
 describe('a cluster whose nodes were all restored', () => {
