@@ -1,6 +1,8 @@
+import { HOST_TYPES } from '../../core/economy/api-keys/state.ts';
 import { copyEnvelope, Envelope } from '../../core/kernel/envelope.ts';
 import type { Kind } from '../../core/kernel/payload.ts';
 import { KINDS } from '../../core/node/protocol.ts';
+import { ROLLBACK_REPORT } from '../../core/rollback/messages.ts';
 import { AGENT, ASK, CROSS, EXPORTS, MANIFEST, RUN } from '../../core/schema/kinds.ts';
 import { MEMBERSHIP } from '../../core/schema/message-classes.ts';
 import { alterSigned, inventValue, pick, type RandomChoices } from './alterations.ts';
@@ -46,6 +48,9 @@ export class MessageNoise {
     // Anyone may request work, and even a refused request counts against a gateway's quota for strangers.
     const isToGateway = scene.typesOf(message.to).includes('gateway');
     if (WORK_REQUESTS.includes(message.kind) && (isToGateway || message.origin === scene.self)) return;
+    // Members believe a key host's report of a rollback, which carries no proof (R6.1-14).
+    const isKeyHost = HOST_TYPES.some((type) => scene.typesOf(scene.self).includes(type));
+    if (message.kind === ROLLBACK_REPORT && isKeyHost) return;
     const id = { originBoot: NOISE_BOOT, n: ++this.sent, attempt: 1 };
     scene.send({ ...message, ...id, from: scene.self });
     scene.touch();
