@@ -1,4 +1,5 @@
 import { expect } from 'chai';
+import { DISK } from '../../core/kernel/peers.ts';
 import type { Left } from '../../core/membership/affiliation-bodies.ts';
 import * as kinds from '../../core/schema/kinds.ts';
 import type { PodWritten } from '../../core/schema/pod-records.ts';
@@ -19,7 +20,7 @@ import {
   Upload,
 } from '../support/large-pods.ts';
 import { holdersOf, signPolicy } from '../support/pods.ts';
-import { SECOND_US, type Rig } from '../support/rig.ts';
+import { envelopeOf, SECOND_US, type Rig } from '../support/rig.ts';
 
 const MINUTE_US = 60 * SECOND_US;
 const NO_SCRUB = { podScrubBytes: 0 };
@@ -127,6 +128,16 @@ describe('§6.1 Verification of replicas', () => {
     expect(notesOf(rig, kinds.NOTE_POD_DAMAGED)).to.have.members(hosts);
     expect(notesOf(rig, kinds.NOTE_POD_REPAIRED)).to.have.members(hosts);
     for (const host of hosts) expect(chunksOn(rig, host)).to.have.length(3);
+  });
+
+  it('R6.1-9: a read that meets a damaged chunk makes the host repair the whole replica', () => {
+    const { rig, ann, damagedOn } = stage(['eu/fr', 'eu/fr'], {}, NO_SCRUB);
+    for (const { hash } of fileOf('film', 3)) damagedOn('host-1').add(hash);
+    const failedRead = { pod: ann.podId(), hash: 'film-0', isIntact: false };
+    rig.deliver(envelopeOf(kinds.VERIFIED, DISK, rig.peer('host-1'), failedRead, { n: 0 }));
+    rig.advance(10 * SECOND_US);
+    // Each remaining chunk would cost a download another timeout.
+    expect([...damagedOn('host-1')]).to.deep.equal([]);
   });
 
   it('R6.1-9: the scrub keeps to its rate', () => {

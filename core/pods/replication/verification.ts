@@ -1,7 +1,8 @@
 /**
- * Reads replicas and keys back from disk (R6.1-9): at once for a host that wants to erase its own replica, and slowly in
- * the background. Damage goes into the inventory, which makes the other holders offer the pod again. Damaged chunks
- * are read again from time to time, because the cause may have been a missing mount, a permission or an I/O error.
+ * Reads replicas and keys back from disk (R6.1-9): at once for a host that wants to erase its own replica or after a
+ * failed read, and slowly in the background. Damage goes into the inventory, which makes the other holders offer the pod
+ * again. Damaged chunks are read again from time to time, because the cause may have been a missing mount, a permission
+ * or an I/O error.
  */
 import { noteDecision, send } from '../../base/send.ts';
 import type { Envelope } from '../../kernel/envelope.ts';
@@ -127,8 +128,24 @@ export function onVerified(step: Step, pods: PodHost, { n, body }: Envelope<type
   const { pod, hash, isIntact } = body;
   const entries = pod === '' && !isIntact ? entriesInOrder(pods) : [pods.entries.get(pod) ?? []].flat();
   const update = isIntact ? removeDamage : addDamage;
-  for (const entry of entries) if (update(step, pods, entry, hash)) save(step, entry);
+  const isRequested =
+    n !== 0 && [pods.verifications.at(0), pods.scrub.current].some((one) => one?.asking === n);
+  for (const entry of entries) {
+    if (!update(step, pods, entry, hash)) continue;
+    save(step, entry);
+    if (!isRequested) verifyRest(pods, entry);
+  }
   continueAfter(step, pods, n);
+}
+
+/**
+ * Queues a read of a whole replica after a chunk could not be sent. Damage often affects many chunks, and each one that
+ * a download meets before the host knows of it costs the reader a timeout.
+ */
+function verifyRest({ verifications }: PodHost, { pod }: PodEntry): void {
+  if (verifications.length >= MAX_VERIFICATIONS / 2) return;
+  if (verifications.every((one) => one.pod !== pod || one.isRecheck))
+    verifications.push(createVerification(pod));
 }
 
 /** Refuses the waiting hosts if this host would lack the replica's record or its metadata after a restart. */
