@@ -34,7 +34,7 @@ export function listCommands(
   start: RegExp,
 ): { page: string; words: string[] }[] {
   const scripts = examples.filter(({ language }) => language === 'sh');
-  const pattern = new RegExp(`${start.source}([^|;&)#>\\n]*)`, 'gm');
+  const pattern = new RegExp(`${start.source}([^|;&)#<>\\n]*)`, 'gm');
   return scripts.flatMap(({ page, text }) => {
     // A page may define shell variables, such as `FLAT='…'`.
     const variables = scripts.flatMap((one) =>

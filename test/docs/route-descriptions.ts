@@ -166,12 +166,14 @@ export const OTHER_ROUTES: Groups = {
     'GET /manifest': "Returns the node's name and manifest.",
     'GET /models': "Lists the published models in the node's registry.",
     'GET /money': 'Returns billing data, for the dashboard of `watershed live`.',
+    'GET /rollback':
+      'Returns the state of a [rollback](../internals/rollbacks.md), for `node acknowledge-restore`.',
     'GET /usage-database': 'Streams a consistent copy of `usage.mdb`, for `node backup`.',
     'POST /verify-disk': "Reads the node's records back, repairs them if possible, and returns `isIntact`.",
     'POST /update-model': 'Updates a model of `node.yaml`, for `node update-model`.',
     'POST /vouch': 'Makes the node vouch for another, or withdraw its vouch.',
     'POST /orders':
-      'Orders the node to pull, update, check or remove a model, end a quarantine, confirm its clock or reset a majority.',
+      'Orders the node to pull, update, check or remove a model, end a quarantine, confirm its clock, reset a majority or open a closed cluster.',
     'GET /v1/cluster': 'Returns the board, as on the user port.',
     'GET /v1/cluster/kept': 'Compares a key folder with the node, as on the user port.',
     'POST /v1/cluster': 'Adds signed documents to the board, as on the user port.',
