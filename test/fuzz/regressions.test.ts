@@ -58,7 +58,14 @@ describe('decision chains that fork during a partition', () => {
 });
 
 describe('scenarios that once exposed a bug in the core or a checker', () => {
-  for (const name of ['crossed-twice', 'drawn-twice', 'rate-used-up', 'refused-late', 'test-waits'])
+  for (const name of [
+    'crossed-twice',
+    'drawn-twice',
+    'rate-used-up',
+    'refused-late',
+    'signed-at-removed',
+    'test-waits',
+  ])
     it(`pass: ${name}`, () => {
       const simulation = simulate(loadScenario(fileURLToPath(new URL(`./${name}.yaml`, import.meta.url))));
       expect(simulation.verdict()).to.deep.equal({ verdict: 'pass', reasons: [] });
