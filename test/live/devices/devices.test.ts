@@ -145,7 +145,7 @@ describe('the devices of a live node', function () {
       for (const content of ['{"format":1}\n', 'null', '\0\0\0', '']) {
         writeFileSync(path(), content);
         expect(new RecordLog(path(), ids).loss).to.be.a('string');
-        expect(await load(open())).to.deep.include({ entries: [] });
+        expect((await load(open())).entries.map(({ key }) => key)).to.deep.equal(['rollback/mark']);
       }
     });
 
