@@ -155,7 +155,7 @@ describe('the fault model', () => {
 
   it('holds policies and revocations until every host has lost its disk', () => {
     expect(exceededBy([wipe(45, 0, 1, 2)])).to.deep.equal(['pods']);
-    expect(exceededBy([wipe(45, 0, 1, 2, 3)])).to.deep.equal(['pods', 'policies']);
+    expect(exceededBy([wipe(45, 0, 1, 2, 3)])).to.deep.equal(['pods', 'policies', 'consents']);
   });
 
   it('cancels only the earlier promises of the cluster that lost the disks', () => {

@@ -99,7 +99,7 @@ describe('the excuse of a majority reset', () => {
     expect(excusedAt([cut])).to.deep.equal([true, true]);
   });
 
-  it('does not cover an API key that is accepted after a later revocation', () => {
+  it('does not cover a revoked API key, because the reset voids earlier keys', () => {
     const create: ResolvedOrder = { kind: 'createApiKey', atUs: 10 * S, clusters: ['france'] };
     const { world, checker } = run([CRASH], [create, RESET]);
     const [key] = world.orders.keyOwners.keys;
@@ -109,6 +109,6 @@ describe('the excuse of a majority reset', () => {
       invariant.onTick(world);
       return invariant.violated;
     };
-    expect([violationsFor(30 * S), violationsFor(60 * S)]).to.deep.equal([0, 1]);
+    expect([violationsFor(30 * S), violationsFor(60 * S)]).to.deep.equal([1, 1]);
   });
 });
