@@ -1,15 +1,15 @@
 import { readFileSync } from 'node:fs';
 import { expect } from 'chai';
-import { mayRead } from '../../../core/economy/settlement/parties.ts';
-import type { SettlementStep } from '../../../core/economy/settlement/state.ts';
-import { sessionWith } from '../../../core/peering/sessions.ts';
-import { mayForward } from '../../../core/requests/bridge-choice.ts';
-import { COMMUNITY } from '../../../core/trust/attestation.ts';
-import { ownPeerOf } from '../../../sim/invariants/support/node-conditions.ts';
-import { loadScenarioText } from '../../../sim/run/load.ts';
-import { simulate } from '../../../sim/run/simulate.ts';
-import type { Machine } from '../../../sim/world/machine.ts';
-import type { World } from '../../../sim/world/world.ts';
+import { mayRead } from '../../../../core/economy/settlement/parties.ts';
+import type { SettlementStep } from '../../../../core/economy/settlement/state.ts';
+import { sessionWith } from '../../../../core/peering/sessions.ts';
+import { mayForward } from '../../../../core/requests/bridge-choice.ts';
+import { COMMUNITY } from '../../../../core/trust/attestation.ts';
+import { ownPeerOf } from '../../../../sim/invariants/support/node-conditions.ts';
+import { loadScenarioText } from '../../../../sim/run/load.ts';
+import { simulate } from '../../../../sim/run/simulate.ts';
+import type { Machine } from '../../../../sim/world/machine.ts';
+import type { World } from '../../../../sim/world/world.ts';
 
 const TEXT = readFileSync('test/fuzz/last-bridge.yaml', 'utf8');
 const REMOVAL = '{ at: 15s, name: stolen, nodes: { lab/gpu-1: false }, for: [1, 2, 3] }';

@@ -1,9 +1,9 @@
 import { expect } from 'chai';
-import { SECOND_US } from '../../../core/kernel/time.ts';
-import { markWriteOf } from '../../../core/rollback/mark.ts';
-import { drawSoleHostRestore } from '../../../sim/generators/pods/sole-host-restores.ts';
-import { loadScenario } from '../../../sim/run/load.ts';
-import { Simulation } from '../../../sim/run/simulate.ts';
+import { SECOND_US } from '../../../../core/kernel/time.ts';
+import { markWriteOf } from '../../../../core/rollback/mark.ts';
+import { drawSoleHostRestore } from '../../../../sim/generators/pods/sole-host-restores.ts';
+import { loadScenario } from '../../../../sim/run/load.ts';
+import { Simulation } from '../../../../sim/run/simulate.ts';
 
 const base = loadScenario('test/fuzz/sole-host.yaml');
 
