@@ -5,7 +5,7 @@
 import { openSync, readFileSync, writeSync } from 'node:fs';
 import { join } from 'node:path';
 import { gunzipSync, gzipSync } from 'node:zlib';
-import { writeDurably } from '../../base/durable-file.ts';
+import { isDiskFull, writeDurably } from '../../base/durable-file.ts';
 
 export const REPLAY_FILE = 'heard-requests';
 /** A request's hash selects one row, which has a fixed number of entries. */
@@ -43,8 +43,17 @@ export class ReplayGuard {
     if (free < 0) return 'full';
     this.table.writeDoubleLE(untilMs, free);
     name.copy(this.table, free + UNTIL_BYTES);
-    if (this.file !== null) writeSync(this.file, this.table, free, ENTRY_BYTES, free);
+    this.store(free);
     return 'new';
+  }
+
+  /** A full copy-on-write disk refuses even an overwrite. The entry then stays in memory, so that the node still serves. */
+  private store(at: number): void {
+    try {
+      if (this.file !== null) writeSync(this.file, this.table, at, ENTRY_BYTES, at);
+    } catch (error) {
+      if (!isDiskFull(error)) throw error;
+    }
   }
 }
 
