@@ -5,7 +5,7 @@
 import { openSync, readFileSync, writeSync } from 'node:fs';
 import { join } from 'node:path';
 import { gunzipSync, gzipSync } from 'node:zlib';
-import { isDiskFull, writeDurably } from '../../base/durable-file.ts';
+import { isFull, writeDurably } from '../../base/durable-file.ts';
 
 export const REPLAY_FILE = 'heard-requests';
 /** A request's hash selects one row, which has a fixed number of entries. */
@@ -52,7 +52,7 @@ export class ReplayGuard {
     try {
       if (this.file !== null) writeSync(this.file, this.table, at, ENTRY_BYTES, at);
     } catch (error) {
-      if (!isDiskFull(error)) throw error;
+      if (!isFull(error)) throw error;
     }
   }
 }
