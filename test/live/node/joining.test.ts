@@ -130,7 +130,7 @@ describe('live nodes that join a cluster and leave it', function () {
       '--key',
       key,
       '--approve',
-      fingerprintOf(openIdentity(newcomer.folder).id),
+      `${fingerprintOf(openIdentity(newcomer.folder).id)}=community`,
     );
     await joined;
     const seen = await metricsWhen(federation.nodes, 'members', ({ alive }) => alive === 3, 10_000);
