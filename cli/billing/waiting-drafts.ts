@@ -17,7 +17,6 @@ import { nameOfDocument } from '../../core/economy/ledger/names.ts';
 import { fieldsOf, fromJson, JsonError } from '../../live/base/json-shape.ts';
 import { callSigned, readFrom } from '../../live/client/caller.ts';
 import { readDraftFile } from '../../live/client/draft-file.ts';
-import type { RollbackCard } from '../../live/client/resubmission.ts';
 import { liveBoard } from '../../live/cluster/live-board.ts';
 import { readJsonInput } from '../terminal/files.ts';
 import { escapeControls, printError } from '../terminal/lines.ts';
@@ -25,6 +24,7 @@ import { isSystemError, UsageError } from '../terminal/usage.ts';
 import type { Session } from './ledger-entry.ts';
 import { entryId } from './ledger-format.ts';
 import { ignoreFailedCall } from './measure-delivery.ts';
+import type { RollbackCard } from '../../live/base/resubmission-json.ts';
 
 const DRAFT_FILE = /^[a-z]+-[0-9a-f]{8}\.json$/;
 const POST_MS = 15_000;

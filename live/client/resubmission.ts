@@ -15,29 +15,10 @@ import {
 } from '../../core/rollback/messages.ts';
 import { codeOf, type Reason } from '../../core/wording/reason.ts';
 import { CallFailed, callSigned, outcomeOf, rejection, type Caller } from './caller.ts';
+import type { ResubmissionCheck } from '../base/resubmission-json.ts';
 
 const ANSWER_MS = 30_000;
 const BUSY_MS = 100;
-
-/** The field `rollback` of `GET /v1/node`. */
-export interface RollbackCard {
-  /** The date that names the cluster's latest rollback, or this node's restore while it is `waiting` for its peers. */
-  readonly wallUs: number;
-  readonly state: 'waiting' | 'closed' | 'open';
-  /** The length of the node's decision log, including the charter. */
-  readonly logLength: number;
-}
-
-/** The response of `POST /v1/resubmission`. */
-export interface ResubmissionCheck {
-  /** The hashes of the entries that the node neither has, nor holds for the caller until the cluster opens. */
-  readonly lacking: readonly string[];
-  readonly boot: number;
-  readonly rollback: RollbackCard | null;
-  /** True if the caller is among the `missing` operators. */
-  readonly isAwaited: boolean;
-  readonly missing: readonly string[];
-}
 
 /** Sends a charter, decisions and resolutions in order. Returns an error for each, or '' if the node now has it. */
 export async function resubmitDecisions(

@@ -1,4 +1,4 @@
-import { isSentToClosedNode } from '../invariants/fault-model/restrictions.ts';
+import { isSentToClosedNode } from './closed-nodes.ts';
 import type { Envelope } from '../../core/kernel/envelope.ts';
 import * as kinds from '../../core/schema/kinds.ts';
 import { NOISE_BOOT } from '../adversaries/behaviour.ts';

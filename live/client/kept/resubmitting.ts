@@ -10,15 +10,10 @@ import { counted } from '../../../formats/quantity-text.ts';
 import type { KeptDifference } from '../../base/name-sums.ts';
 import { Caller, CallFailed, readFrom, rejection } from '../caller.ts';
 import { DecisionLog } from '../decision-log.ts';
-import {
-  checkResubmission,
-  resubmitDecisions,
-  resubmitEntries,
-  stateResubmitted,
-  type RollbackCard,
-} from '../resubmission.ts';
+import { checkResubmission, resubmitDecisions, resubmitEntries, stateResubmitted } from '../resubmission.ts';
 import { FolderSync, type OperatorFolder, type ReadRoute } from './folder-sync.ts';
 import { documentsOfLog, findMissing } from './kept-log.ts';
+import type { RollbackCard } from '../../base/resubmission-json.ts';
 
 /** Refusals that may pass. They stop a resubmission, because a later stage must not overtake the refused entry. */
 const TRANSIENT = ['disk-busy', 'disk-write-failed', 'ledger-full'];

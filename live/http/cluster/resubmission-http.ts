@@ -15,11 +15,11 @@ import { logLengthOf } from '../../../core/rollback/reports.ts';
 import { rollbackStatusOf } from '../../../core/rollback/state.ts';
 import { explain } from '../../../core/wording/reason.ts';
 import { fieldsOf, fromJson, JsonError } from '../../base/json-shape.ts';
-import type { ResubmissionCheck, RollbackCard } from '../../client/resubmission.ts';
 import type { LiveConsole } from '../../node/console.ts';
 import type { LiveNode } from '../../node/live-node.ts';
 import { readDocument, sendRequestError, type Authenticator } from '../access/authenticator.ts';
 import { sendError } from '../base/http-replies.ts';
+import type { ResubmissionCheck, RollbackCard } from '../../base/resubmission-json.ts';
 
 const MAX_BYTES = 4 << 20;
 const STARTING = 'the node is starting; retry later';

@@ -58,6 +58,11 @@ export function wasOnlyRestored(machine: Machine): boolean {
   return wasRestored(machine) && machine.lossKinds.every((kind) => kind === 'restore');
 }
 
+/** Returns true if the scenario restores a node at some time, also a later one. */
+export function plansRestore({ scenario }: World): boolean {
+  return scenario.faults.some(({ kind }) => kind === 'restore');
+}
+
 /** Returns true if the node has lost data, or has restarted without what a full disk refused. */
 export function mayHaveForgotten(world: World, machine: Machine): boolean {
   return hasLostData(machine) || (machine.startCount > 1 && hadFullDisk(world, machine));

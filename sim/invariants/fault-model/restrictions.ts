@@ -1,9 +1,4 @@
 /** Operators' measures suspend the promise of service to the people and pods that they name (R2-14, R6.2-5). */
-import { REMITTANCE } from '../../../core/economy/settlement/remittances.ts';
-import { GOVERNANCE_SUBMIT } from '../../../core/governance/governance.ts';
-import type { Envelope } from '../../../core/kernel/envelope.ts';
-import { RULE } from '../../../core/rulings/rulings.ts';
-import { MODEL_NEWS } from '../../../core/schema/kinds.ts';
 import type { Peer } from '../../../core/kernel/peers.ts';
 import type { Measures } from '../../people/operators/measures.ts';
 import type { OwnedPod } from '../../people/pods/owned-pod.ts';
@@ -32,16 +27,6 @@ export function isClosedByRollback(world: World, { node, cluster }: Machine): bo
 export function wasOpenedByOrder({ node }: Machine): boolean {
   const { waived = [], resubmitted = [] } = node.features.rollback?.rollback ?? {};
   return waived.some((operator) => !resubmitted.includes(operator));
-}
-
-/** Returns true for a ruling, release, remittance or vote that an operator sends to such a node, which must refuse it. */
-export function isSentToClosedNode(world: World, { kind, from, to, body }: Envelope): boolean {
-  const isVote =
-    kind === GOVERNANCE_SUBMIT &&
-    body.documents.some((one) => !(one.charter ?? one.decision ?? one.resolution));
-  if (!isVote && kind !== RULE && kind !== REMITTANCE && kind !== MODEL_NEWS) return false;
-  const { machines } = world;
-  return from >= machines.length && to < machines.length && isClosedByRollback(world, machines[to]);
 }
 
 /** Returns true if some node may have held this person's account as locked since a time. */

@@ -5,7 +5,7 @@ import { codeOf } from '../../../../core/wording/reason.ts';
 import { WALL_EPOCH_US } from '../../../base/clocks.ts';
 import type { Machine } from '../../../world/machine.ts';
 import type { World } from '../../../world/world.ts';
-import { wasOnlyRestored, wasRestored } from '../../fault-model/history.ts';
+import { plansRestore, wasOnlyRestored, wasRestored } from '../../fault-model/history.ts';
 import { ALWAYS } from '../../fault-model/limits.ts';
 import { wasMajorityReset } from '../../fault-model/orders.ts';
 import { isInService, isSettled } from '../../fault-model/settled.ts';
@@ -24,7 +24,7 @@ export class RollbackCheck extends Guarantee {
   private readonly entries = new Map<number, Map<string, number>>();
 
   override onTick(world: World): void {
-    if (world.scenario.faults.every(({ kind }) => kind !== 'restore')) return;
+    if (!plansRestore(world)) return;
     for (const machine of world.own) {
       this.noteEntries(world, machine);
       if (isDue(world, machine)) this.checkEntries(world, machine);
