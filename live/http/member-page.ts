@@ -62,6 +62,6 @@ export function routeMemberPage(app: Express, isGateway: boolean): void {
     if (file === undefined) return refuse('the member page has no such file; open /member/');
     response.set(HEADERS).type(extname(name));
     if (request.acceptsEncodings('gzip') === false) response.send(file.plain);
-    else response.set('Content-Encoding', 'gzip').send((file.gzipped ??= gzipSync(file.plain)));
+    else response.set('Content-Encoding', 'gzip').send((file.gzipped ??= gzipSync(file.plain, { level: 9 })));
   });
 }
