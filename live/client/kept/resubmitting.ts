@@ -65,12 +65,14 @@ class Resubmission {
     const names = lacking.map((entry) => nameOfDocument(sync.ids, entry));
     const check = await checkResubmission(this.caller, names);
     const wanted = new Set(check.lacking);
-    const accepted = await this.sendEntries(lacking.filter((_, i) => wanted.has(names[i]!)));
+    const entries = lacking.filter((_, i) => wanted.has(names[i]!));
+    const accepted = await this.sendEntries(entries);
     if (accepted > 0 && check.rollback !== null)
       sync.operator.note(`resubmitted ${counted(accepted, 'ledger entry', 'ledger entries')}`);
     if (check.isAwaited && hasDecisions && this.mayVouch(check.rollback!)) {
       await stateResubmitted(this.caller, check);
-      sync.operator.note(describeProgress(check.missing.length - 1, this.caller.card.cluster));
+      const refused = entries.length - accepted;
+      sync.operator.note(describeProgress(this.caller.card.cluster, refused, check.missing.length - 1));
     }
   }
 
@@ -151,7 +153,11 @@ function describeRefusal(name: string, entry: LedgerDocument, reason: Reason): s
   return `the cluster has lost the ${kind} ${name.slice(0, 8)}, and refuses it now: ${explain(reason)}`;
 }
 
-function describeProgress(missing: number, cluster: string): string {
+function describeProgress(cluster: string, refused: number, missing: number): string {
+  const result =
+    refused === 0
+      ? 'now has everything in your key folder'
+      : `has refused ${counted(refused, 'entry', 'entries')} of your key folder`;
   const rest = missing === 0 ? '' : `; it still waits for ${counted(missing, 'other operator')}`;
-  return `${cluster} was restored, and now has everything in your key folder${rest}`;
+  return `${cluster} was restored, and ${result}${rest}`;
 }
