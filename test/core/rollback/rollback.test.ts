@@ -203,7 +203,8 @@ describe('a cluster whose nodes were all restored', () => {
       overridesLock: true,
     });
     const risky = [cluster.undo(lock), cluster.undo(block), notice, order];
-    const [early, late] = [cluster.pay('may'), cluster.pay('june', [BO])];
+    const early = cluster.pay('may');
+    const late = cluster.pay('june', [BO]);
     cluster.rollBack();
     resubmit(cluster, 'front', ANN, [lock, block, early, ...risky]);
     expect(reopen(cluster, 'front', ANN)).to.equal('ok');
