@@ -11,14 +11,15 @@ import type { Peer } from '../kernel/peers.ts';
 
 import { termsOf } from '../trust/genesis.ts';
 import { because, type Reason } from '../wording/reason.ts';
-import { NOTHING_SAVED, rollbackStatusOf, type RollbackStep } from './state.ts';
+import { NOTHING_SAVED, presentTermOf, rollbackStatusOf, type RollbackStep } from './state.ts';
 
 /** Applies an entry, or holds it until the cluster opens. Returns the error, or null. */
 export function resubmitEntry(step: RollbackStep, sender: Peer, document: LedgerDocument): Reason | null {
   const { node } = step;
   if (!isOperator(node, sender)) return because('resubmit-operator-only');
-  if (node.config.isClosed !== true || document.kind === 'lock' || document.kind === 'block')
-    return applyEntry(step, document);
+  if (node.config.isClosed !== true)
+    return applyEntry(step, document, rollbackStatusOf(node)?.missing.includes(sender) === true);
+  if (document.kind === 'lock' || document.kind === 'block') return applyEntry(step, document, true);
   const name = nameOfDocument(node.pure, document);
   if (hasEntry(node, sender, name)) return null;
   const error = findSignatureError(node, document, 0);
@@ -47,22 +48,21 @@ function heldKey({ pure }: Node, sender: Peer, name: string): string {
 export function releaseEntries(step: RollbackStep): void {
   const { held } = step.state!;
   const entries = [...held.values()].filter(({ sender }) => isOperator(step.node, sender));
-  for (const { document } of entries) if (document.kind === 'reversal') applyEntry(step, document);
-  for (const { document } of entries) if (document.kind !== 'reversal') applyEntry(step, document);
+  for (const { document } of entries) if (document.kind === 'reversal') applyEntry(step, document, true);
+  for (const { document } of entries) if (document.kind !== 'reversal') applyEntry(step, document, true);
   for (const key of held.keys()) step.keep(key, null);
   held.clear();
 }
 
-function applyEntry(step: RollbackStep, document: LedgerDocument): Reason | null {
-  return acceptDocument(new Step(ledger, step), document, findResubmissionError);
-}
-
-/** An entry from before a rollback was checked against the clock and the operators of its time, as a gossiped one was. */
-function findResubmissionError(node: Node, wallUs: number, document: LedgerDocument): Reason | null {
-  const status = rollbackStatusOf(node);
-  if (status === null || dateOf(document) > status.wallUs) return findEntryError(node, wallUs, document);
-  if (needsFreshSignature(node, document)) return because('needs-fresh-signature');
-  return findSignatureError(node, document, status.firstTerm);
+/** `isAwaited` is true for an entry that arrived while the cluster was closed, or still waited for its sender. */
+function applyEntry(step: RollbackStep, document: LedgerDocument, isAwaited: boolean): Reason | null {
+  return acceptDocument(new Step(ledger, step), document, (node, wallUs) => {
+    const status = rollbackStatusOf(node);
+    if (status === null || dateOf(document) > status.wallUs) return findEntryError(node, wallUs, document);
+    // An entry from before a rollback was checked against the clock and the operators of its time, as a gossiped one was.
+    if (needsFreshSignature(node, document)) return because('needs-fresh-signature');
+    return findSignatureError(node, document, isAwaited ? status.firstTerm : presentTermOf(node));
+  });
 }
 
 function findSignatureError(

@@ -21,11 +21,20 @@ import {
 import { knownContactsOf } from '../membership/push-pull.ts';
 import { viewPodHosts } from '../pods/metadata/majority.ts';
 import { NODE_TYPES } from '../schema/manifest.ts';
+import { EXPERIMENTAL } from '../trust/attestation.ts';
 import { isRemoved } from '../trust/genesis.ts';
+import { trustCeilingOf } from '../trust/ruled-levels.ts';
 import { isTooFarAhead, NOTHING_VOIDED } from '../voiding/voiding.ts';
 import { ROLLBACK_REPORT, type RollbackReport } from './messages.ts';
 import { isStoring, rollbacksOf, type Rollback, type RollbackStep } from './state.ts';
-import { declareRollback, dropStaleMark, endMark, mergeRollback, openIfComplete } from './transitions.ts';
+import {
+  declareRollback,
+  dropStaleMark,
+  endMark,
+  forgetRollback,
+  mergeRollback,
+  openIfComplete,
+} from './transitions.ts';
 
 const CLOSED_ROUND_US = SECOND_US / 2;
 const OPEN_ROUND_US = 10 * SECOND_US;
@@ -100,7 +109,10 @@ export function onReport(step: RollbackStep, report: RollbackReport, from: Peer)
   const { grantsWallUs, keysWallUs } = rollback?.voided ?? NOTHING_VOIDED;
   if (isTooFarAhead(now, Math.max(markWallUs ?? 0, rollback?.wallUs ?? 0, grantsWallUs, keysWallUs))) return;
   const isWaiting = Boolean(step.state?.mark);
-  const isBelieved = HOST_TYPES.some((type) => hasMemberType(node, from, type));
+  const news = rollback !== null && isAhead(rollback, step.state?.rollback ?? null) ? rollback : null;
+  const isRevoked = trustCeilingOf(node.config, from) === EXPERIMENTAL;
+  const isBelieved =
+    HOST_TYPES.some((type) => hasMemberType(node, from, type)) && (news === null || !isRevoked);
   if (isWaiting) {
     const isOnlyPodHost = lacksOtherPodHost(node) && viewPodHosts(node, node.pods!, now).known.length === 1;
     if (markWallUs === null && isBelieved && !isOnlyPodHost) step.state!.answered.delete(from);
@@ -108,12 +120,24 @@ export function onReport(step: RollbackStep, report: RollbackReport, from: Peer)
   }
   if (!isBelieved) return;
 
-  const news = rollback !== null && isAhead(rollback, step.state?.rollback ?? null) ? rollback : null;
+  if (!isWaiting && markWallUs === null && isClosedAlone(node, rollback)) {
+    if (fetchRecords(step, report, from)) forgetRollback(step);
+    return;
+  }
   if (news !== null && !news.isOpen) mergeRollback(step, { ...news, resubmitted: [], waived: [] });
   if (markWallUs !== null || (news === null && !isWaiting) || !fetchRecords(step, report, from)) return;
   if (news !== null) mergeRollback(step, news);
   if (mark('restore-completed-by-peer', isWaiting && !lacksOtherPodHost(node))) endMark(step);
   openIfComplete(step);
+}
+
+/**
+ * Returns true if this node is no key host, and is closed by a rollback that a key host does not know. Key hosts would
+ * never learn of it from this node, so it would stay closed. If the rollback is real, they report it again.
+ */
+function isClosedAlone(node: Node, reported: Rollback | null): boolean {
+  const own = node.features.rollback?.rollback ?? null;
+  return !isKeyHost(node) && own?.isOpen === false && (reported?.wallUs ?? 0) < own.wallUs;
 }
 
 function isAhead(other: Rollback, own: Rollback | null): boolean {

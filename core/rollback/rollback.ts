@@ -14,8 +14,9 @@
  *   alone, because the others are needed too, and they bring its removal.
  * - Locks and blocks apply at once. Other entries are held until the opening, and then apply only if their sender is in
  *   office. A removed operator therefore cannot use the gap to enter anything that the others cannot reverse.
- * - An entry needs the signatures of one term, from the last that the surviving records knew. What remains is that an
- *   operator in office can enter a backdated entry with the keys that sufficed at the time of the backup or since.
+ * - An entry needs the signatures of one term, from the last that the surviving records knew. Once the cluster is open
+ *   and the sender has resubmitted, only the present term counts. Until then, an operator in office can enter a
+ *   backdated entry with the keys that sufficed at the time of the backup, which no node can tell from a lost one.
  *   A backdated notice gains nothing, because pod hosts time it from the moment at which they store it.
  * - Nothing is repeated, because the ledger is a set of hashes.
  * - Nothing is revived. The key folder of whoever signed a reversal has it, and reversals apply first. While a waived
@@ -23,6 +24,8 @@
  * - A statement names one rollback and one boot, and counts only once the entries before it are on disk. Another node
  *   accepts it only together with the sender's ledger and decisions.
  * - Only key hosts are believed about a rollback, as about voiding, so a compute node cannot close or open a cluster.
+ *   A stolen key host can close it. One operator then revokes that host, which a closed cluster accepts, and its reports
+ *   are ignored from then on. So it cannot prevent the vote on its removal.
  */
 import { LEDGER_SUBMITTED, submitShape, type LedgerSubmit } from '../economy/ledger.ts';
 import { isKeyHost } from '../economy/api-keys/hosts.ts';
@@ -54,6 +57,7 @@ import {
 import { onReport, runRound } from './reports.ts';
 import {
   isStoring,
+  presentTermOf,
   rollbacksOf,
   rollbacksShape,
   rollbackStatusOf,
@@ -62,15 +66,7 @@ import {
   type RollbackStep,
   type Saved,
 } from './state.ts';
-import {
-  countStatement,
-  endMark,
-  mergeRollback,
-  nextDate,
-  onChanged,
-  presentTermOf,
-  storeMark,
-} from './transitions.ts';
+import { countStatement, endMark, mergeRollback, nextDate, onChanged, storeMark } from './transitions.ts';
 
 /** The time after a boot in which a node gets its board, and members that its backup does not list can contact it. */
 const DISCOVERY_US = 3 * SECOND_US;

@@ -5,6 +5,7 @@ import type { Node } from '../feature/node.ts';
 import type { Peer } from '../kernel/peers.ts';
 import { flag, integer, list, optional, peer, record, shared, table, type Of } from '../kernel/shape.ts';
 import { diskKey } from '../schema/disk-records.ts';
+import { termsOf } from '../trust/genesis.ts';
 import { voidedShape } from '../voiding/voiding.ts';
 
 /** Operators can change while a cluster is closed, so this is more than one term has. */
@@ -12,6 +13,10 @@ export const MAX_LISTED = 256;
 const operators = list(peer, MAX_LISTED);
 /** The index of the last operator term that the surviving records knew. No lost entry was signed in an earlier one. */
 const firstTerm = integer;
+
+export function presentTermOf({ config }: Node): number {
+  return termsOf(config.genesis).length - 1;
+}
 
 /** A cluster's latest rollback. It is a CRDT: a later one replaces it, and at the same date each field only grows. */
 export const rollbackShape = record({

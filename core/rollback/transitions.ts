@@ -4,7 +4,6 @@ import { clusterArchiveOf } from '../governance/state.ts';
 import type { Node } from '../feature/node.ts';
 import { mark } from '../kernel/marks.ts';
 import type { Peer } from '../kernel/peers.ts';
-import { termsOf } from '../trust/genesis.ts';
 import { laterOf, learnVoided, NOTHING_VOIDED, type Voided } from '../voiding/voiding.ts';
 import { releaseEntries } from './entries.ts';
 import {
@@ -12,6 +11,7 @@ import {
   MARK_KEY,
   MAX_LISTED,
   NOTHING_SAVED,
+  presentTermOf,
   ROLLBACK_KEY,
   rollbacksOf,
   rollbackStatusOf,
@@ -29,10 +29,6 @@ export interface Losses {
 /** Returns a date for a new mark or rollback, which is later than the known ones even if the clock is behind. */
 export function nextDate({ state, now }: RollbackStep): number {
   return Math.max(now.wallUs, (state?.rollback?.wallUs ?? 0) + 1, state?.mark?.wallUs ?? 0);
-}
-
-export function presentTermOf({ config }: Node): number {
-  return termsOf(config.genesis).length - 1;
 }
 
 /** Closes the cluster, and voids the lost kinds of access up to `wallUs`. */
@@ -61,6 +57,12 @@ export function mergeRollback(step: RollbackStep, other: Rollback): void {
   state.rollback = merged;
   state.nextRoundUs = step.now.monoUs;
   step.keep(ROLLBACK_KEY, { ...NOTHING_SAVED, rollback: merged });
+  onChanged(step);
+}
+
+export function forgetRollback(step: RollbackStep): void {
+  step.state!.rollback = null;
+  step.keep(ROLLBACK_KEY, null);
   onChanged(step);
 }
 

@@ -48,7 +48,7 @@ export class MessageNoise {
     // Anyone may request work, and even a refused request counts against a gateway's quota for strangers.
     const isToGateway = scene.typesOf(message.to).includes('gateway');
     if (WORK_REQUESTS.includes(message.kind) && (isToGateway || message.origin === scene.self)) return;
-    // Members believe a key host's report of a rollback, which carries no proof (R6.1-14).
+    // Members rightly act on a key host's report of a rollback until that host is revoked (R6.1-14).
     const isKeyHost = HOST_TYPES.some((type) => scene.typesOf(scene.self).includes(type));
     if (message.kind === ROLLBACK_REPORT && isKeyHost) return;
     const id = { originBoot: NOISE_BOOT, n: ++this.sent, attempt: 1 };

@@ -52,8 +52,23 @@ describe('decisions after a rollback', () => {
     ]);
     expect(rig.node('n1').features.ledger?.documents.size ?? 0).to.equal(0);
     expect(sendEntries(rig, 'n1', operator(3), [forged])).to.deep.equal(['resubmit-operator-only']);
-    // An operator in office may have kept an entry that the third one signed before its removal.
-    expect(sendEntries(rig, 'n1', operator(1), [forged])).to.deep.equal(['ok']);
+  });
+
+  it('accepts a removed operator’s signature only until the sender has resubmitted', () => {
+    const assembly = new LosingAssembly(3, 1);
+    const { rig } = assembly;
+    const restore = backUp(rig, assembly.running);
+    const kept = paymentBy(assembly, 3);
+    removeThird(assembly);
+    const decisions = [...assembly.stateOf('n1').archive.decisions];
+    const backdated = paymentBy(assembly, 3);
+    restore();
+    assembly.advance(12);
+    for (const decision of decisions) assembly.bring({ decision });
+    resubmit(rig, 'n1', operator(1), [kept]);
+    resubmit(rig, 'n1', operator(2));
+    expect(rig.node('n1').features.ledger!.documents.size).to.equal(1);
+    expect(sendEntries(rig, 'n1', operator(1), [backdated])).to.deep.equal(['too-few-signers']);
   });
 
   it('refuses a backdated entry of an operator whose removal is in the backup', () => {

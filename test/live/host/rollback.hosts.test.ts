@@ -20,6 +20,7 @@ describe('a sole host with two operators, which goes back in time', function () 
     cli(...words, '--key', operators[number - 1], ...paris.gateway);
   const asMember = (name: string, ...words: string[]): Promise<Ran> =>
     cli(...words, '--owner', hosts.key(name), ...paris.gateway);
+  const promote = (): Promise<Ran> => asOperator(1, 'trust', 'attest', 'paris', '--level', 'verified');
   const readAs = (name: string, pod: string): Promise<Ran> => {
     rmSync(at('read.txt'), { force: true });
     return asMember(name, 'pod', 'read', pod, '--out', at('read.txt'));
@@ -106,11 +107,17 @@ describe('a sole host with two operators, which goes back in time', function () 
     expect((await asOperator(1, 'ledger', 'pay', idOf('vic'), '1EUR')).output).to.include('is closed until');
   });
 
+  it('accepts a node’s revocation, but no promotion', async () => {
+    expect((await promote()).output).to.include('is closed until');
+    await succeeds(() => asOperator(1, 'trust', 'revoke', 'paris'));
+  });
+
   it('opens without the second operator only with --yes, and applies its entries later', async () => {
     const preview = await cli('node', 'acknowledge-restore', paris.folder);
     expect(preview.code).to.equal(1);
     expect(preview.output).to.include('resubmissions of operator 2.');
     await must('node', 'acknowledge-restore', paris.folder, '--yes');
+    await succeeds(promote);
     expect(await readStatus()).to.include('opened without the resubmissions of operator 2.');
     expect(await balanceOf('vic')).to.equal(0);
     await succeeds(() => asOperator(2, 'ledger', 'accounts'));
