@@ -4,10 +4,12 @@ import { nameOfDocument } from '../../core/economy/ledger/names.ts';
 import { measuresInForce } from '../../core/economy/ledger/standing.ts';
 import type { Peer } from '../../core/kernel/peers.ts';
 import { TEMPORARY_REFUSAL } from '../../live/base/call-outcome.ts';
+import { formatAmount } from '../../live/client/amount-text.ts';
 import { Caller, CallFailed } from '../../live/client/caller.ts';
-import { readLedger, type LedgerReport } from '../../live/client/ledger-client.ts';
+import { currencyOf, readLedger, type LedgerReport } from '../../live/client/ledger-client.ts';
 import { Treasurer } from '../../live/client/treasurer.ts';
 import { CommandFailed } from '../terminal/usage.ts';
+import { labelOf } from './account-names.ts';
 import { rowsOf } from './ledger-accounts.ts';
 import type { Session } from './ledger-entry.ts';
 import { entryId } from './ledger-format.ts';
@@ -29,6 +31,15 @@ export function requireBalance(session: Session, account: Peer): number {
   throw new CallFailed(
     `the balance may be incomplete, so no credit was moved: ${gap ?? 'no gateway reported its charges'}; retry when all gateways run`,
     TEMPORARY_REFUSAL,
+  );
+}
+
+/** Returns an account's balance. Throws unless it covers a positive amount. */
+export function requireCredit(session: Session, account: Peer, micros: number): number {
+  const balance = requireBalance(session, account);
+  if (micros > 0 && micros <= balance) return balance;
+  throw new CallFailed(
+    `${labelOf(session, account)} has too little credit: its balance is ${formatAmount(balance, currencyOf(session.ledger))}`,
   );
 }
 

@@ -4,8 +4,6 @@ import { minorUnitOf } from '../../core/economy/billing/currencies.ts';
 import type { LedgerDocument } from '../../core/economy/ledger/documents.ts';
 import { sumRefunds, type Refund } from '../../core/economy/ledger/refunds.ts';
 import { findEnding, measuresOf } from '../../core/economy/ledger/standing.ts';
-import { formatAmount } from '../../live/client/amount-text.ts';
-import { CallFailed } from '../../live/client/caller.ts';
 import { currencyOf } from '../../live/client/ledger-client.ts';
 import type { ClusterOptions } from '../connection/cluster-client.ts';
 import { UsageError } from '../terminal/usage.ts';
@@ -13,7 +11,7 @@ import { findSubscriber, labelOf } from './account-names.ts';
 import { checkLength } from './bank-reference.ts';
 import { printError } from '../terminal/lines.ts';
 import { signAct } from './acts.ts';
-import { requireBalance } from './balances.ts';
+import { requireBalance, requireCredit } from './balances.ts';
 import { ALL_CHARGES, printKnownEntry, withLedger, type OutOptions, type Session } from './ledger-entry.ts';
 import { entryId } from './ledger-format.ts';
 import { readPositive } from './ledger.ts';
@@ -26,15 +24,12 @@ interface RefundOptions extends ClusterOptions, OutOptions, YesOption {
   readonly reference?: string;
 }
 
-/** Like `withLedger`, with every account's charges. Throws unless all gateways count refunds. */
+/** Like `withLedger`, with every account's charges. */
 export function withBalances(
   where: ClusterOptions,
   act: (session: Session) => Promise<number | void>,
 ): Promise<number> {
-  const checked = async (session: Session): Promise<number | void> => {
-    return act(session);
-  };
-  return withLedger(where, checked, ALL_CHARGES);
+  return withLedger(where, act, ALL_CHARGES);
 }
 
 /** `creditMicros` is the account's balance before this refund. */
@@ -95,10 +90,7 @@ export function transferCredit(
       printKnownEntry(session, last.name);
       return NOTHING_MOVED;
     }
-    if (micros <= 0 || micros > balance)
-      throw new CallFailed(
-        `${labelOf(session, from)} has too little credit: its balance is ${formatAmount(balance, currency)}`,
-      );
+    requireCredit(session, from, micros);
     await signAct(session, draftRefund(session, { from, to, micros, reference }, balance), options);
     return 0;
   });

@@ -21,7 +21,7 @@ import { formatTime } from '../../live/client/times.ts';
 import { checkOutput, writeOutput } from '../terminal/files.ts';
 import { escapeControls, printLine } from '../terminal/lines.ts';
 import { UsageError } from '../terminal/usage.ts';
-import { checkSoleRefund, requireBalance } from './balances.ts';
+import { checkSoleRefund, requireCredit } from './balances.ts';
 import { printKnownEntry, type OutOptions, type Session } from './ledger-entry.ts';
 import { describeDocument, entryId } from './ledger-format.ts';
 import { draftDefaultsOf, draftFileOf, findWaitingDraft, postDraft, readBoard } from './waiting-drafts.ts';
@@ -106,7 +106,9 @@ export function cosignEntry(
     state: { ...clusterStateOf(log), wallUs: ledger.wallUs, ledger: ledgerStateOf(session) },
     key: caller.identity,
     async confirm(missing) {
-      if (entry.kind === 'refund') requireBalance(session, entry.subscriber);
+      // The credit may have gone since an earlier command checked it.
+      if (entry.kind === 'refund' && draft.endorsements.length > 0)
+        requireCredit(session, entry.subscriber, entry.micros);
       await confirm?.(missing);
     },
     store,

@@ -75,7 +75,7 @@ export async function sign(file: string | undefined, options: SignOptions): Prom
   for (const item of logItems) requireGateway(item, options);
   if (isApproving) await confirmSelection(view!, { items, drafts }, options);
   if (items.length > 0) view = await signItems(view!, items, key!, call);
-  for (const draft of chartersLast(drafts)) view = await signDraft(view!, draft, key!, call, options);
+  for (const draft of inSigningOrder(drafts)) view = await signDraft(view!, draft, key!, call, options);
   // Without --approve, the operator has answered for each item already.
   for (const item of logItems)
     await signLogItem(item, { ...options, yes: options.yes === true || !isApproving });
@@ -105,7 +105,7 @@ async function deliver(call: Call, { board, drafts }: BoardView): Promise<BoardV
     before.board.batches.get(hash)?.isComplete === true ? [] : [batch],
   );
   const conflicts = fresh.map(({ terms }) => before.agenda.findConflict(terms));
-  const waiting = chartersLast(drafts).flatMap(({ hash, fault: error }) =>
+  const waiting = inSigningOrder(drafts).flatMap(({ hash, fault: error }) =>
     error === '' ? [board.drafts.get(hash)!] : [],
   );
   const { view, faults: errors } = await submitSigned(
@@ -122,11 +122,11 @@ async function deliver(call: Call, { board, drafts }: BoardView): Promise<BoardV
   return view;
 }
 
-/** Ledger entries go first, so that a charter is checked against them. */
-function chartersLast(drafts: readonly DraftItem[]): DraftItem[] {
-  return drafts.toSorted(
-    (left, right) => Number(left.terms.charter !== null) - Number(right.terms.charter !== null),
-  );
+/** A refund follows the rebates that it may include, and a charter is checked against all ledger entries. */
+function inSigningOrder(drafts: readonly DraftItem[]): DraftItem[] {
+  const rankOf = ({ terms: { entry } }: DraftItem): number =>
+    entry === null ? 2 : Number(entry.kind === 'refund');
+  return drafts.toSorted((left, right) => rankOf(left) - rankOf(right));
 }
 
 /** Signs items, and reports for each how many signatures it still needs. Without `call`, only the view changes. */

@@ -16,6 +16,7 @@
  */
 import type { Peer, Pure } from '../../kernel/peers.ts';
 import type { Measure } from './measures.ts';
+import type { Records } from './records.ts';
 
 /** Credit that leaves an account. `to` is the account that gets it, or null if the money is paid out. */
 export interface Refund {
@@ -67,6 +68,21 @@ function compareClaims(left: Measure<'refund'>, right: Measure<'refund'>): numbe
     left.wallUs - right.wallUs ||
     (left.name < right.name ? -1 : 1)
   );
+}
+
+/**
+ * Returns true if the recipient's later refunds needed a transfer's credit. Reversing the transfer would then let the
+ * sender's account refund that credit again.
+ */
+export function isPassedOn({ refunds = [], measures }: Records, transferName: string): boolean {
+  const transfer = refunds.find(({ name }) => name === transferName);
+  if (transfer === undefined || transfer.to === null) return false;
+  const limits = (measures?.get(transfer.to) ?? []).flatMap((one) =>
+    one.kind === 'refund' && one.liftedWallUs === null && one.wallUs >= transfer.wallUs
+      ? [one.limit?.micros ?? 0]
+      : [],
+  );
+  return limits.length > 0 && sumRefunds(refunds, transfer.to) > Math.max(...limits) - transfer.micros;
 }
 
 /** Returns the credit that has left an account. */

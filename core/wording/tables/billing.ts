@@ -33,6 +33,8 @@ export const BILLING = {
   'sharing-suspended': 'the pod is blocked, or an account is locked or closed; ask the owner',
   'refund-outdated':
     'another refund or transfer from this account was entered after this one was drafted; draft it again',
+  'transfer-passed-on':
+    "the recipient's later refund or transfer has used this credit; reverse that first if it was not paid out, or transfer the remaining credit back",
   'notice-groundless': 'a notice needs a blocked pod, or a closed account that no later entry reopens',
   'notice-void': 'the notice is unknown, was withdrawn, or became void by an unblocking or a reopening',
   'notice-running': 'the notice period has not ended on a pod host, or a jump of its clock is unconfirmed',

@@ -122,6 +122,16 @@ describe("moving a member's credit", function () {
     expect(result).to.contain('Do not pay this out');
   });
 
+  it('refuses the last signature of a refund whose payment has been reversed', async () => {
+    const paid = (await ledger('pay', await enrol('Wes'), '50EUR')).output;
+    const approve = /--approve \S+/.exec((await ledger('refund', 'Wes')).output)![0].split(' ');
+    await ledger('reverse', /ledger reverse (\w+)/.exec(paid)![1]);
+    const { code, output } = await cli('cluster', 'sign', ...approve, ...as(2));
+    expect(output).to.contain('too little credit');
+    expect(code).to.equal(1);
+    expect(await balanceOf('Wes')).to.equal(-3.5e6);
+  });
+
   it("does not tell the recipient of a transfer the sender's balance", async () => {
     const folder = join(hosts.root, 'noor');
     await must('pod', 'key', '--owner', folder);

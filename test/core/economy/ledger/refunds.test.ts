@@ -7,7 +7,7 @@ import { LEDGER_GOSSIP } from '../../../../core/economy/ledger/gossip.ts';
 import { collectRecords, reversalOf } from '../../../../core/economy/ledger/records.ts';
 import { itProperty } from '../../../support/property.ts';
 import { SECOND_US } from '../../../support/rig.ts';
-import { HOSTS, MeasuredCluster } from '../measured-cluster.ts';
+import { HOSTS, MeasuredCluster, OPERATORS } from '../measured-cluster.ts';
 
 describe('refunds of the same credit', () => {
   function draft(
@@ -48,6 +48,23 @@ describe('refunds of the same credit', () => {
     const rig = new MeasuredCluster();
     rig.enter(draft(rig, 40, 50));
     expect(rig.submit(draft(rig, 20, 50, null, 1))).to.equal('refund-outdated');
+  });
+
+  it('cannot arise from reversing a transfer whose recipient has been paid out', () => {
+    const rig = new MeasuredCluster();
+    const ben = rig.peer('ben');
+    const transfer = rig.enter(draft(rig, 50, 50, rig.cast.idOf(ben)));
+    const payOut = (micros: number, serial: number): LedgerDocument => {
+      const terms = { serial, micros, to: null, limit: { micros: 70, salt: '' } };
+      return rig.enter(rig.draft({ kind: 'refund', ...terms }, OPERATORS, rig.wallUs, ben));
+    };
+    const reverse = (document: LedgerDocument): unknown =>
+      rig.submit(rig.sign(reversalOf(rig.cast, document, rig.wallUs, ''), OPERATORS));
+    // Ben has 20 of his own.
+    payOut(20, 0);
+    const excess = payOut(1, 1);
+    expect(reverse(transfer)).to.equal('transfer-passed-on');
+    expect([excess, transfer].map(reverse)).to.deep.equal(['ok', 'ok']);
   });
 
   describe('in a ledger', () => {
