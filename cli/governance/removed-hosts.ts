@@ -2,12 +2,14 @@
 import { HOST_TYPES } from '../../core/economy/api-keys/state.ts';
 import { counted } from '../../formats/quantity-text.ts';
 import { CallFailed } from '../../live/client/caller.ts';
+import type { DecisionLog } from '../../live/client/decision-log.ts';
 import type { Member } from '../../live/client/members.ts';
 import { readTrustReport } from '../../live/client/trust-view.ts';
 import type { LostMajority, RemovalEffects } from '../../live/node/removal-effects.ts';
 import { warn } from '../trust/rulings.ts';
 import type { TrustContext } from '../trust/session.ts';
 import { removedIdsIn } from './removed-nodes.ts';
+import { canStillPass } from './vote-counts.ts';
 
 const WITHOUT_MAJORITY = {
   'key hosts': 'every API key is refused',
@@ -31,12 +33,16 @@ export async function checkHosts(
   // A pod host is also a key host, so it knows both majorities.
   const asked = staying.some(isPodHost) ? staying.filter(isPodHost) : staying.slice(0, 1);
   const running = isLossNamed ? [] : leaving.filter((host) => host.isAlive && isPodHost(host));
+  const pending = listPendingRemovals(context.log);
   const [others, own] = await Promise.all([
-    askHosts(context, asked, removed),
-    askHosts(context, running, removed),
+    askHosts(context, asked, removed, pending),
+    askHosts(context, running, removed, pending),
   ]);
 
-  const subject = `removing ${leaving.map(({ name }) => name).join(', ')}`;
+  const alsoLeaving = hosts.filter((host) => pending.includes(host.id) && !leaving.includes(host));
+  const condition =
+    alsoLeaving.length === 0 ? '' : `, if the open removal of ${namesOf(alsoLeaving)} passes too,`;
+  const subject = `removing ${namesOf(leaving)}${condition}`;
   const effects = others.at(0) ?? own.at(0);
   if (effects !== undefined) warnOfEffects(subject, effects, leaving);
   if (!leaving.some(isPodHost)) return null;
@@ -52,17 +58,28 @@ export async function checkHosts(
   return `${subject} may lose the contents of ${counted(lost.size, 'pod')} that no remaining host stores`;
 }
 
+function namesOf(hosts: readonly Member[]): string {
+  return hosts.map(({ name }) => name).join(', ');
+}
+
+/** Returns the ids of the nodes that open proposals may still remove. */
+function listPendingRemovals(log: DecisionLog): string[] {
+  return log.proposals.flatMap(([name, proposal]) =>
+    canStillPass(log, name, proposal) ? removedIdsIn(log, proposal.changes) : [],
+  );
+}
+
 function isPodHost({ types }: Member): boolean {
   return types.includes('pod-host');
 }
 
-/** Returns the predictions of the hosts that answer. They assume that the other open removals pass too. */
+/** Returns the predictions of the hosts that answer. They assume that the `pending` nodes are removed too. */
 async function askHosts(
-  { identity, log }: TrustContext,
+  { identity }: TrustContext,
   hosts: readonly Member[],
   removed: readonly string[],
+  pending: readonly string[],
 ): Promise<RemovalEffects[]> {
-  const pending = log.proposals.flatMap(([, { changes }]) => removedIdsIn(log, changes));
   const ask = async ({ url }: Member): Promise<RemovalEffects[]> => {
     try {
       const { removal } = await readTrustReport(url, identity, removed, pending);

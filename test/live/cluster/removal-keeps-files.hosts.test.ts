@@ -50,8 +50,14 @@ describe('the removal of pod hosts that have the last replicas', function () {
 
   itLong('counts the hosts of one proposal, and those of open proposals, together', async () => {
     expectRefusal(await remove('Both', 'berlin', '--remove-node', 'bonn'));
-    expectRefusal(await remove('Bonn', 'bonn'));
-    await pass('Berlin');
+    const second = await remove('Bonn', 'bonn');
+    expectRefusal(second);
+    expect(second.output).to.match(/the open removal of \S*berlin/);
+    expectSuccess(await asOperator('vote', 'Berlin', 'no'));
+    expectSuccess(await remove('Other', 'bonn'));
+    expectSuccess(await asOperator('vote', 'Other', 'no'));
+    expectSuccess(await remove('Second try', 'berlin'));
+    await pass('Second try');
     await berlin.stop();
     await eventually("berlin's retirement", async () =>
       expect((await remove('Bonn', 'bonn')).output).not.to.contain('without a majority'),
