@@ -3,25 +3,12 @@ import { NEVER_US } from '../core/kernel/time.ts';
 import type { Track } from '../core/governance/documents/tracks.ts';
 import { z } from 'zod';
 import { probabilityField, choiceField, durationField, flagField, listField, mapField } from './fields.ts';
+import { TRACK_FIELDS } from './track-field-names.ts';
 import { fractionToPercent, VOTE_SHARE_PATTERN } from './vote-shares.ts';
 
-type WrittenField = Exclude<keyof WrittenTrack, 'decides'>;
-type TrackField = Exclude<keyof Track, 'name' | 'decides'>;
+export { TRACK_FIELDS };
 
-export const TRACK_FIELDS: Readonly<Record<WrittenField, TrackField>> = {
-  discussion: 'discussionUs',
-  ballot: 'ballotUs',
-  quorum: 'quorumPpm',
-  yes: 'yesPpm',
-  passes: 'passPpm',
-  passesUnheard: 'passUnheardPpm',
-  endsEarly: 'endsEarly',
-  swing: 'swingUs',
-  extension: 'extensionUs',
-  timelock: 'timelockUs',
-  lasts: 'lastsUs',
-  probation: 'probationUs',
-};
+type WrittenField = Exclude<keyof WrittenTrack, 'decides'>;
 
 export function readTrackFields(written: WrittenTrack): Partial<Track> {
   return Object.fromEntries(

@@ -11,7 +11,7 @@ import { METHODS } from '../../core/governance/voting/seats.ts';
 import { nearestSpelling } from '../../core/kernel/did-you-mean.ts';
 import { HOUR_US, NEVER_US, SECOND_US } from '../../core/kernel/time.ts';
 import { PARAMETERS, type ParameterName } from '../../core/schema/parameters.ts';
-import { TRACK_FIELDS } from '../../formats/track-fields.ts';
+import { TRACK_FIELDS } from '../../formats/track-field-names.ts';
 import { DURATION, formatDuration, parseQuantity, SHARE } from '../../formats/units.ts';
 import { fractionToPercent } from '../../formats/vote-shares.ts';
 import type { DecisionLog } from './decision-log.ts';
