@@ -1,12 +1,31 @@
 /** Tells a member what operators can do, and shows their measures against this account (R2-14, R6.2-5). */
 import { readStanding, type AccountStanding } from '../client/account-standing.ts';
 import { pathOf } from '../client/file-paths.ts';
+import { GatewayRefused } from '../client/gateway-calls.ts';
 import { card, element, list, loaded, note, paged, paragraph, stack, type Child } from './elements.ts';
 import type { Session } from './session.ts';
 import { formatDate } from './wording.ts';
 
 const AFTER_THEFT =
   'If your key was stolen, this account must stay locked, because the thief has the same key. Ask for a new invitation, and sign out before you open it. Your operator can then move your name and credit to the new account, but not your files.';
+
+export const HOW_TO_REJOIN = 'ask your operator for a new invitation link, and open it in this browser';
+
+/** Returns true if `readStanding` failed because the key has no account here, not even a closed or locked one. */
+function isUnknownKey(error: unknown): boolean {
+  return error instanceof GatewayRefused && error.code === 'NOT_ADMITTED';
+}
+
+/** Returns true if the key has an open, closed or locked account. Rejects if the gateway cannot tell. */
+export async function hasAccount(session: Session): Promise<boolean> {
+  try {
+    await readStanding(session.client.calls);
+    return true;
+  } catch (error) {
+    if (isUnknownKey(error)) return false;
+    throw error;
+  }
+}
 
 export function describeOperators(): HTMLElement {
   return stack(
@@ -47,10 +66,22 @@ export function showStanding(session: Session, navigation: HTMLElement | null): 
         element('a', { href: '#account', className: 'notice' }, 'Operators plan to erase files of yours'),
       );
   };
-  readStanding(session.client.calls).then(show, () =>
-    box.append(note('Notices from your operators could not be loaded.')),
+  readStanding(session.client.calls).then(show, (error: unknown) =>
+    box.append(
+      isUnknownKey(error) ? showMissingAccount() : note('Notices from your operators could not be loaded.'),
+    ),
   );
   return box;
+}
+
+function showMissingAccount(): HTMLElement {
+  return card(
+    'Your account was not found',
+    paragraph('This can happen after the service is restored from a backup.'),
+    paragraph(
+      `To join again, ${HOW_TO_REJOIN}. Stay signed in, because your payments belong to the key that is stored here.`,
+    ),
+  );
 }
 
 /** Returns the reason why a file cannot be shared, or null. */
