@@ -1,7 +1,6 @@
 /** The three RDF formats for a pod's graphs. */
 import { decodeText, SAVE_AS_UTF8 } from '../../formats/text-encoding.ts';
 import { ArchiveError } from './archive-error.ts';
-import { readJsonLd, writeJsonLd } from './json-ld.ts';
 import { MAX_RESOURCE_BYTES } from './limits.ts';
 import { readNQuads, writeNQuads } from './n-quads.ts';
 import { readTurtle, writeTurtle } from './turtle.ts';
@@ -24,8 +23,9 @@ export const RDF_FORMATS: Readonly<Record<RdfFormatName, RdfFormat>> = {
     name: 'json-ld',
     mediaType: 'application/ld+json',
     ending: '.jsonld',
-    write: writeJsonLd,
-    read: readJsonLd,
+    // The JSON-LD parser is large and the member page never uses it, so it is loaded on demand.
+    write: async (canonical) => (await import('./json-ld.ts')).writeJsonLd(canonical),
+    read: async (text, iri, where) => (await import('./json-ld.ts')).readJsonLd(text, iri, where),
   },
   'n-quads': {
     name: 'n-quads',
