@@ -5,11 +5,13 @@ import { SECOND_US } from '../kernel/time.ts';
 import { hasVoidCertificate } from '../membership/affiliation.ts';
 import { isStarted } from '../membership/members.ts';
 import type { Seed } from '../schema/admission-documents.ts';
+import { presentSinceWallUs } from '../trust/genesis.ts';
 import type { Board } from './board.ts';
+import { seatsKnownTo } from './missed-batches.ts';
 import { RevocationWriter } from './revocation-writer.ts';
 import type { RevocationList } from './shapes.ts';
 import { contactsOf, knownBridgesOf } from './standing.ts';
-import { hasAddress, isListedBridge } from './supply.ts';
+import { hasAddress, isListedBridge, memberCardsOf } from './supply.ts';
 
 /** The interval at which a driver calls `SyncPlan.start`. */
 export const TICK_US = SECOND_US / 2;
@@ -29,10 +31,10 @@ interface Contact {
 
 /**
  * A set of calls. `report` tries its contacts in turn until one answers. The other routes call all contacts at once:
- * `sync` succeeds if all answer, and `revocations` if one confirms.
+ * `sync` succeeds if all answer, and `revocations` if one confirms. `witness` is a `sync` with nodes that seem to be down.
  */
 export interface Round {
-  readonly route: 'sync' | 'admission' | 'report' | 'revocations';
+  readonly route: 'sync' | 'witness' | 'admission' | 'report' | 'revocations';
   /** The partner's genesis hash, or '' within the cluster. */
   readonly partner: string;
   readonly contacts: readonly Contact[];
@@ -91,6 +93,12 @@ export class SyncPlan {
       sample(replica, liveContactsOf(board, node), isChanged ? FANOUT : 1),
     );
 
+    const absent = listAbsentContacts(board, node);
+    if (absent.length > 0)
+      plan({ route: 'witness', partner: '', periodUs: PERIOD_US }, `${absent.length}`, () =>
+        sample(replica, absent, FANOUT),
+      );
+
     // Every member delivers revocations, because no bridge can be relied on to report its own removal (R5.2-7).
     // The members share the repetitions, which serve a partner that has lost its board.
     const repeatUs = PERIOD_US * Math.max(1, node.membership?.table.liveCount ?? 1);
@@ -128,6 +136,21 @@ export function liveContactsOf(board: Board, { membership, self }: Node): Contac
       ? [{ peer, address }]
       : [];
   });
+}
+
+/**
+ * Returns the admitted nodes that seem to be down, if this node is a validator that earlier operators have admitted. Such
+ * a node may in fact run and refuse this one, because it has lost that admission (missed-batches.ts).
+ */
+function listAbsentContacts(board: Board, node: Node): Contact[] {
+  const { self } = node;
+  const admittedWallUs = board.grants.get(self)?.certificate.fromWallUs ?? Infinity;
+  if (admittedWallUs >= presentSinceWallUs(board.authority)) return [];
+  if (seatsKnownTo(node, board.wallUs).every(({ validator }) => validator !== self)) return [];
+  const live = liveContactsOf(board, node).map(({ peer }) => peer);
+  return memberCardsOf(board)
+    .map(({ node: peer, address }) => ({ peer, address }))
+    .filter((one) => one.peer !== self && hasAddress(one) && !live.includes(one.peer));
 }
 
 function sample(replica: Replica, contacts: readonly Contact[], count: number): Contact[] {

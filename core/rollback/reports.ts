@@ -1,4 +1,5 @@
 /** The exchange by which a marked node looks for an intact peer, and members replicate the latest rollback. */
+import { unlistedValidatorsOf } from '../board/missed-batches.ts';
 import { isKeyHost } from '../economy/api-keys/hosts.ts';
 import { HOST_TYPES } from '../economy/api-keys/state.ts';
 import { requestLedgerSums } from '../economy/ledger/gossip.ts';
@@ -86,7 +87,8 @@ export function awaitedPeersOf(node: Node, { wallUs }: Pick<Now, 'wallUs'>): Pee
   const contacts = node.membership?.isReported === true ? [] : knownContactsOf(node);
   const isGone = (peer: Peer): boolean =>
     memberStateOf(node, peer) === LEFT || hasDeparted(node, peer) || isRemoved(genesis, peer);
-  return [...new Set([...members, ...listed.map(({ subject }) => subject), ...contacts])].filter(
+  const known = [...members, ...listed.map(({ subject }) => subject), ...contacts];
+  return [...new Set([...known, ...unlistedValidatorsOf(node, wallUs)])].filter(
     (peer) => peer !== node.self && !isGone(peer) && !node.features.rollback!.answered.has(peer),
   );
 }

@@ -47,21 +47,29 @@ export class Sync {
     if (list !== undefined) return this.deliver(list);
     const named = contacts.map(({ peer, address }) => ({ id: this.replica.live.ids.idOf(peer), address }));
     if (route === 'admission') return this.pollAdmission(named[0]);
-    return route === 'sync' ? this.withMembers(named) : this.withPartner(partner, named);
+    if (route === 'report') return this.withPartner(partner, named);
+    return this.withEach(named, (one) => (route === 'sync' ? this.withMember(one) : this.exchange(one)));
   }
 
-  private async withMembers(contacts: readonly Contact[]): Promise<boolean> {
-    const errors = await Promise.all(contacts.map((one) => this.attempt(() => this.withMember(one))));
+  private async withEach(
+    contacts: readonly Contact[],
+    call: (one: Contact) => Promise<void>,
+  ): Promise<boolean> {
+    const errors = await Promise.all(contacts.map((one) => this.attempt(() => call(one))));
     return errors.every((error) => error === null);
   }
 
   private async withMember(contact: Contact): Promise<void> {
-    const { board, live } = this.replica;
-    const answer = await callPeer(live.identity, contact, 'sync', { digest: board.digest }).catch((error) => {
+    await this.exchange(contact).catch((error) => {
       this.noteRefusal(error instanceof KeyRefused);
       throw error;
     });
     this.noteRefusal(false);
+  }
+
+  private async exchange(contact: Contact): Promise<void> {
+    const { board, live } = this.replica;
+    const answer = await callPeer(live.identity, contact, 'sync', { digest: board.digest });
     if (answer['digest'] === board.digest || answer['board'] === undefined) return;
     board.merge(fromJson(boardShape, answer['board'], live.ids, 'board'), live.ids.peerOf(contact.id));
     if (answer['digest'] !== board.digest)

@@ -4,6 +4,7 @@ import type { Peer } from '../../../core/kernel/peers.ts';
 import { tokenIn } from '../../base/api-token.ts';
 import { findSiteError } from '../../../formats/host-check.ts';
 import { isSigned } from '../../base/signed-request.ts';
+import { unlistedValidatorsOf } from '../../../core/board/missed-batches.ts';
 import { peerIdOf } from '../../net/peer-tls.ts';
 import type { LiveNode } from '../../node/live-node.ts';
 import { authenticateKey, type ApiKey } from './api-key-access.ts';
@@ -141,7 +142,7 @@ function identify(live: LiveNode, authenticator: Authenticator, request: Request
 }
 
 /** Identifies a node by the key that it proved in the TLS handshake on the peer port. Throws Denied for anybody else. */
-function identifyNode({ transport, ids }: LiveNode, { socket }: Request): Principal {
+function identifyNode({ transport, ids, driver }: LiveNode, { socket }: Request): Principal {
   const id = peerIdOf(socket);
   if (id === null) {
     const detail =
@@ -150,6 +151,9 @@ function identifyNode({ transport, ids }: LiveNode, { socket }: Request): Princi
   }
   const standing = transport.standingOf(id);
   if (standing !== 'stranger') return { peer: ids.peerOf(id), roles: [standing] };
+  const peer = ids.find(id);
+  if (peer !== null && unlistedValidatorsOf(driver.node, Date.now() * 1_000).includes(peer))
+    return { peer, roles: ['validator'] };
   throw new Denied(
     403,
     'NOT_ADMITTED',
@@ -163,6 +167,7 @@ const ROLE_NAMES: Readonly<Record<Role, string>> = {
   locked: 'locked accounts',
   key: 'API keys',
   operator: 'operators in office',
+  validator: 'validators',
   contested: 'operators in a branch of a fork',
   publisher: 'model publishers',
   attestor: 'attestors',

@@ -27,6 +27,7 @@ import { findLockError } from '../../../core/economy/ledger/restrictions.ts';
  * - `auditor`: may sign audits of nodes.
  * - `admin`: this node's owner has listed the key under `admins` in node.yaml, and it is no removed operator's.
  * - `member`, `bridge`: a node of this cluster, or a bridge of a peered cluster, on the peer port.
+ * - `validator`: a validator whose admission this node has missed, on the peer port. It may only exchange boards.
  * - `tester`: a conformance tester that has joined this node, on the peer port.
  */
 export type Role =
@@ -42,6 +43,7 @@ export type Role =
   | 'admin'
   | 'member'
   | 'bridge'
+  | 'validator'
   | 'tester';
 
 /** Returns the roles of a key that has signed a request, according to this node's ledger and decisions. */

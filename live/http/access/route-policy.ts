@@ -98,7 +98,7 @@ export const ROUTES: readonly RouteRule[] = [
   { method: 'post', path: '/v1/cluster/invitations', allow: ['operator'] },
   { method: 'post', path: '/v1/cluster/partners', allow: ['operator'] },
   { method: 'post', path: '/v1/cluster/partners/revocations', allow: ['operator'] },
-  { method: 'post', path: '/v1/cluster/sync', allow: ['member'] },
+  { method: 'post', path: '/v1/cluster/sync', allow: ['member', 'validator'] },
   { method: 'post', path: '/v1/cluster/apply', allow: 'public', checks: "a node's key and an invitation" },
   { method: 'post', path: '/v1/cluster/admission', allow: 'public', checks: 'the key of an applicant' },
   { method: 'post', path: '/v1/cluster/report', allow: 'public', checks: "the key of a partner's bridge" },

@@ -1,3 +1,4 @@
+import { unlistedValidatorsOf } from '../../../core/board/missed-batches.ts';
 import {
   deliveryShape,
   isConfirmed,
@@ -72,7 +73,7 @@ export class Calls implements Actor {
   begin(caller: Replica, round: Round): void {
     const open = { caller, startCount: caller.machine.startCount, round, ended: 0, failed: 0 };
     if (round.contacts.length === 0) caller.plan.finish(round, true, this.world.nowUs);
-    else if (round.route === 'sync' || round.route === 'revocations')
+    else if (isSync(round) || round.route === 'revocations')
       round.contacts.forEach((_, place) => this.call(open, place));
     else this.call(open, 0);
   }
@@ -109,7 +110,7 @@ export class Calls implements Actor {
     const { caller, round } = open;
     const isLast = ++open.ended === round.contacts.length;
     if (!hasSucceeded) open.failed++;
-    if (round.route === 'sync') {
+    if (isSync(round)) {
       if (isLast) caller.plan.finish(round, open.failed === 0, this.world.nowUs);
     } else if (round.route === 'revocations') {
       const isFirstReceipt = hasSucceeded && open.ended - open.failed === 1;
@@ -159,12 +160,17 @@ function sizeOf(message: Message): number {
     : sizeOfValue(reportShape, message.report);
 }
 
-function requestOf(from: Replica, { route, partner, list }: Round): Message {
+function isSync({ route }: Round): boolean {
+  return route === 'sync' || route === 'witness';
+}
+
+function requestOf(from: Replica, round: Round): Message {
+  const { route, partner, list } = round;
   if (list !== undefined) {
     const certificate = from.board.grants.get(from.machine.node.self)?.certificate ?? null;
     return { kind: 'revocations', delivery: from.translate(deliveryShape, { list, certificate }) };
   }
-  if (route === 'sync') return { kind: 'digest', digest: from.board.digest };
+  if (isSync(round)) return { kind: 'digest', digest: from.board.digest };
   if (route === 'report')
     return { kind: 'report', report: from.translate(reportShape, from.reportFor(partner)) };
   // Invitations are not simulated, so every poll for admission carries the application.
@@ -180,7 +186,8 @@ function receive({ open, from, to, message }: Flight, nowUs: number): Message | 
   const own = (): BoardContents => to.translate(boardShape, board.contents);
   switch (message.kind) {
     case 'digest': {
-      if ((memberStateOf(node, sender) ?? LEFT) === LEFT) return false;
+      const isMember = (memberStateOf(node, sender) ?? LEFT) !== LEFT;
+      if (!isMember && !unlistedValidatorsOf(node, board.wallUs).includes(sender)) return false;
       const { digest } = board;
       return digest === message.digest || { kind: 'pull', digest, board: own() };
     }

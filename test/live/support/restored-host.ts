@@ -65,12 +65,16 @@ export class RestoredHost {
     await must('node', 'backup', this.host.folder, this.archive, '--force', ...this.passphrase);
   }
 
-  /** Resolves once the restored cluster has closed. */
-  async loseAndRestore(): Promise<void> {
+  async restore(): Promise<void> {
     await this.host.stop('SIGKILL');
     rmSync(this.host.folder, { recursive: true });
     await must('node', 'restore', this.archive, this.host.folder, ...this.passphrase);
     this.host.start();
+  }
+
+  /** Resolves once the restored cluster has closed. */
+  async loseAndRestore(): Promise<void> {
+    await this.restore();
     await eventually('the closure', async () => (await this.readState()) === 'closed');
   }
 
