@@ -1,18 +1,13 @@
 /** Which ledger entries an operator keeps, and in which order it resubmits them to a cluster that has lost them (R6.1-14). */
-import type { Peer } from '../../kernel/peers.ts';
 import type { LedgerDocument } from './documents.ts';
 import { isAccountClosure } from './records.ts';
 
 /**
- * An operator keeps the entries that it signed, and all entries that cancel or restrict. Without those, it could revive
- * an entry that another operator has ended. A removed operator also cannot resubmit its own locks.
+ * An operator keeps every entry that it has read, because the signer may be removed or lose its key, and cannot resubmit
+ * then. The exception is an account that a gateway has opened for an invitation.
  */
-export function isKeptBy(operator: Peer, document: LedgerDocument): boolean {
-  return (
-    document.signatures.some((one) => one.operator === operator) ||
-    isRestriction(document) ||
-    isCancellation(document)
-  );
+export function isKeptByOperators(document: LedgerDocument): boolean {
+  return document.kind !== 'subscription' || !document.redemption;
 }
 
 function isRestriction(document: LedgerDocument): boolean {

@@ -60,20 +60,36 @@ class Resubmission {
     const difference = await this.compare();
     const hasDecisions = sync.hasSameLog(difference) || (await this.exchangeLogs());
     const lacking = sync.keepEntries(difference);
-    if (lacking.length === 0 && !difference.isAwaited) return;
+    const hasWork = lacking.length > 0 || difference.isAwaited;
+    const wasLast = hasWork && (await this.resubmit(lacking, hasDecisions));
+    if (!wasLast && (difference.rollback?.state ?? 'open') !== 'open')
+      sync.operator.warn(
+        'the cluster is closed, and its balances lack the resubmitted entries until it opens',
+      );
+  }
+
+  /** Returns true if the cluster has waited only for this operator. */
+  private async resubmit(lacking: readonly LedgerDocument[], hasDecisions: boolean): Promise<boolean> {
+    const { caller, sync } = this;
     this.hasBegun = true;
     const names = lacking.map((entry) => nameOfDocument(sync.ids, entry));
-    const check = await checkResubmission(this.caller, names);
+    const check = await checkResubmission(caller, names);
     const wanted = new Set(check.lacking);
     const entries = lacking.filter((_, i) => wanted.has(names[i]!));
-    const accepted = await this.sendEntries(entries);
+    let refusals = await this.sendEntries(entries);
+    const mayState = check.isAwaited && hasDecisions && this.mayVouch(check.rollback!);
+    if (mayState) {
+      await stateResubmitted(caller, check);
+      // While it waited for this operator, an open cluster refused earlier unlocks and erasures.
+      refusals = await this.sendEntries([...refusals.keys()]);
+    }
+    this.reportRefusals(refusals);
+    const accepted = entries.length - refusals.size;
     if (accepted > 0 && check.rollback !== null)
       sync.operator.note(`resubmitted ${counted(accepted, 'ledger entry', 'ledger entries')}`);
-    if (check.isAwaited && hasDecisions && this.mayVouch(check.rollback!)) {
-      await stateResubmitted(this.caller, check);
-      const refused = entries.length - accepted;
-      sync.operator.note(describeProgress(this.caller.card.cluster, refused, check.missing.length - 1));
-    }
+    if (mayState)
+      sync.operator.note(describeProgress(caller.card.cluster, refusals.size, check.missing.length - 1));
+    return mayState && check.missing.length === 1;
   }
 
   /** A restored node does not know an operator that was admitted after its backup, until it has that decision. */
@@ -116,25 +132,29 @@ class Resubmission {
     return new DecisionLog(await this.read('/v1/decisions'), this.sync.ids, this.caller.card.name);
   }
 
-  /** Returns the number of entries that the node has accepted. */
-  private async sendEntries(entries: readonly LedgerDocument[]): Promise<number> {
-    const { caller, sync } = this;
-    const refusals = new Map<string, string>();
+  /** Returns the entries that the node has refused, with its reasons. */
+  private async sendEntries(entries: readonly LedgerDocument[]): Promise<Map<LedgerDocument, Reason>> {
+    const { caller } = this;
+    const refusals = new Map<LedgerDocument, Reason>();
     for (const stage of inResubmissionStages(entries)) {
       const errors = await resubmitEntries(caller, stage);
       const transient = errors.find((error) => TRANSIENT.includes(codeOf(error) ?? ''));
       if (transient !== undefined) throw rejection(caller.card.name, transient);
-      for (const [i, entry] of stage.entries()) {
-        const name = nameOfDocument(sync.ids, entry);
-        if (errors[i] !== '') refusals.set(name, describeRefusal(name, entry, errors[i]!));
-      }
+      for (const [i, entry] of stage.entries()) if (errors[i] !== '') refusals.set(entry, errors[i]!);
     }
-    // A refused entry is sent again with each command, but reported once.
+    return refusals;
+  }
+
+  /** A refused entry is sent again with each command, but reported once. */
+  private reportRefusals(refusals: ReadonlyMap<LedgerDocument, Reason>): void {
+    const { sync } = this;
     const reported = new Set(sync.state.refused);
-    const news = [...refusals].filter(([name]) => !reported.has(name)).slice(0, MAX_WARNINGS);
-    for (const [, text] of news) sync.operator.warn(text);
-    if (news.length > 0) sync.updateState({ refused: [...reported, ...news.map(([name]) => name)] });
-    return entries.length - refusals.size;
+    const news = [...refusals]
+      .map(([entry, reason]) => ({ name: nameOfDocument(sync.ids, entry), entry, reason }))
+      .filter(({ name }) => !reported.has(name))
+      .slice(0, MAX_WARNINGS);
+    for (const { name, entry, reason } of news) sync.operator.warn(describeRefusal(name, entry, reason));
+    if (news.length > 0) sync.updateState({ refused: [...reported, ...news.map(({ name }) => name)] });
   }
 
   private mayVouch({ wallUs, state }: RollbackCard): boolean {

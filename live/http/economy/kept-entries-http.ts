@@ -1,7 +1,7 @@
 /** `GET /v1/cluster/kept`: tells an operator's key folder how it differs from this node (R6.1-14). */
 import type { Express, Request } from 'express';
 import { ledgerDocumentShape, type LedgerDocument } from '../../../core/economy/ledger/documents.ts';
-import { isKeptBy, personalNameIn } from '../../../core/economy/ledger/kept-entries.ts';
+import { isKeptByOperators, personalNameIn } from '../../../core/economy/ledger/kept-entries.ts';
 import { CLUSTER } from '../../../core/governance/documents/documents.ts';
 import { nameOfDocument } from '../../../core/governance/log/archive.ts';
 import { settlementDocumentsIn } from '../../../core/governance/log/decisions.ts';
@@ -45,7 +45,7 @@ function describeDifference(live: LiveNode, query: Request['query']): KeptDiffer
   const cleared: string[] = [];
   for (const [name, shown] of shownDocumentsOf(driver.node)) {
     if (personalNameIn(shown) !== personalNameIn(stored!.get(name)!)) cleared.push(name);
-    else if (isKeptBy(operator, shown)) kept.set(name, shown);
+    else if (isKeptByOperators(shown)) kept.set(name, shown);
   }
   const groups = groupSumsOf(kept.keys()).flatMap((sum, group) => (sum === theirs[group] ? [] : [group]));
   const differing = new Set(groups);

@@ -1,7 +1,7 @@
 /** Operators and pod owners who keep what they have signed, and resubmit it to a cluster that has lost it (R6.1-14). */
 import { isKeyHost } from '../../../core/economy/api-keys/hosts.ts';
 import { ledgerDocumentShape, type LedgerDocument } from '../../../core/economy/ledger/documents.ts';
-import { inResubmissionStages, isKeptBy } from '../../../core/economy/ledger/kept-entries.ts';
+import { inResubmissionStages, isKeptByOperators } from '../../../core/economy/ledger/kept-entries.ts';
 import { MAX_PER_MESSAGE } from '../../../core/economy/ledger/state.ts';
 import { documentShape, type GovernanceDocument } from '../../../core/governance/documents/documents.ts';
 import { GOVERNANCE_SUBMIT } from '../../../core/governance/governance.ts';
@@ -27,7 +27,7 @@ const RETRY_US = 3 * SECOND_US;
 /** A node's owner opens a cluster that has been closed for this long, e.g. because its log has forked. */
 const PATIENCE_US = 15 * SECOND_US;
 
-/** The key folders of one cluster's operators, in the world's peer numbers. `isKeptBy` says which has an entry. */
+/** The key folders of one cluster's operators, in the world's peer numbers.  */
 interface Folders {
   readonly entries: Map<string, LedgerDocument>;
   log: readonly GovernanceDocument[];
@@ -145,7 +145,7 @@ export class Resubmissions implements Actor {
     const { wallUs, missing } = rollbackStatusOf(node)!;
     const isAwaited = missing.includes(own);
     const lacking = [...folders.entries]
-      .filter(([name, document]) => isKeptBy(operator, document) && !hasEntry(node, own, name))
+      .filter(([name, document]) => isKeptByOperators(document) && !hasEntry(node, own, name))
       .map(([, document]) => document);
     this.resubmit(operator, machine, {
       log: isAwaited ? batchesOf(folders.log) : [],

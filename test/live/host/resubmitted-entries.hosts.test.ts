@@ -181,7 +181,7 @@ describe('R6.1-14: one key in two clusters', function () {
       await town.loseAndRestore();
 
       for (const key of [ann, bob])
-        expect((await town.operate(key, 'ledger', 'accounts')).output).not.to.contain('warning');
+        expect((await town.operate(key, 'ledger', 'accounts')).output).not.to.contain('refuse');
       await town.untilOpen();
       expect((await town.operate(ann, 'ledger')).output).to.contain('3.50');
       expect(await accountOf(town, ann, stranger)).to.equal(undefined);

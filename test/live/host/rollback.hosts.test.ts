@@ -84,9 +84,13 @@ describe('a sole host with two operators, which goes back in time', function () 
   it('is closed after a restore, and names the operators that it waits for', async () => {
     await must('node', 'backup', paris.folder, at('night.backup'), ...secret);
     await succeeds(() => asOperator(1, 'ledger', 'lock', idOf('uma'), '--reason', 'key stolen'));
-    await succeeds(() => asOperator(2, 'ledger', 'pay', idOf('vic'), '5EUR'));
     await invite('wen');
+    // The first operator reads this payment with its next command, but never the later entries.
+    await succeeds(() => asOperator(2, 'ledger', 'pay', idOf('vic'), '2EUR'));
     await succeeds(() => asOperator(1, 'ledger', 'pay', idOf('wen'), '10EUR'));
+    await succeeds(() => asOperator(2, 'ledger', 'pay', idOf('vic'), '3EUR'));
+    await succeeds(() => asOperator(2, 'ledger', 'lock', idOf('vic'), '--reason', 'a mistake'));
+    await succeeds(() => asOperator(2, 'ledger', 'unlock', idOf('vic'), '--reason', 'a mistake'));
     await paris.stop('SIGKILL');
     rmSync(paris.folder, { recursive: true });
     await must('node', 'restore', at('night.backup'), paris.folder, ...secret);
@@ -101,7 +105,8 @@ describe('a sole host with two operators, which goes back in time', function () 
   });
 
   it('lets only unlocked owners read once the first operator has run a command', async () => {
-    await succeeds(() => asOperator(1, 'ledger', 'accounts'));
+    const { output } = await succeeds(() => asOperator(1, 'ledger', 'accounts'));
+    expect(output).to.include('its balances lack the resubmitted entries');
     await succeeds(() => readAs('vic', 'diary'));
     expect((await readAs('uma', 'diary')).output).to.include('key stolen');
     expect((await asOperator(1, 'ledger', 'pay', idOf('vic'), '1EUR')).output).to.include('is closed until');
@@ -119,8 +124,9 @@ describe('a sole host with two operators, which goes back in time', function () 
     await must('node', 'acknowledge-restore', paris.folder, '--yes');
     await succeeds(promote);
     expect(await readStatus()).to.include('opened without the resubmissions of operator 2.');
-    expect(await balanceOf('vic')).to.equal(0);
-    await succeeds(() => asOperator(2, 'ledger', 'accounts'));
+    expect(await balanceOf('vic')).to.equal(2e6);
+    const { output } = await succeeds(() => asOperator(2, 'ledger', 'accounts'));
+    expect(output).to.include('has everything in your key folder').and.not.include('refuses');
     await eventually('the payment', async () => expect(await balanceOf('vic')).to.equal(5e6));
     expect(await readStatus()).not.to.include('resubmissions');
   });
