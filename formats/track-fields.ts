@@ -6,8 +6,6 @@ import { probabilityField, choiceField, durationField, flagField, listField, map
 import { TRACK_FIELDS } from './track-field-names.ts';
 import { fractionToPercent, VOTE_SHARE_PATTERN } from './vote-shares.ts';
 
-export { TRACK_FIELDS };
-
 type WrittenField = Exclude<keyof WrittenTrack, 'decides'>;
 
 export function readTrackFields(written: WrittenTrack): Partial<Track> {

@@ -10,7 +10,7 @@ import type {
   ResolvedPeople,
   ResolvedProposal,
 } from './resolved-governance.ts';
-import { TRACK_FIELDS } from '../../../formats/track-fields.ts';
+import { TRACK_FIELDS } from '../../../formats/track-field-names.ts';
 import { writeParameters } from '../orders/write-orders.ts';
 import { writeDuration, writeShare } from '../../../formats/write-quantities.ts';
 
