@@ -15,6 +15,7 @@ import {
   hasLegalHold,
   type PodEntry,
   type PodHost,
+  createReplicaPeer,
   isCorrupt,
   releaseReplica,
 } from '../base/state.ts';
@@ -92,7 +93,10 @@ function shouldErase(node: Node, pods: PodHost, entry: PodEntry, clock: Now): bo
   );
 }
 
-/** Former holders erase their replicas silently, so forget their confirmations in case they become holders again. */
+/**
+ * Former holders erase their replicas silently, so forget their confirmations in case they become holders again. A host
+ * without a replica keeps their checksums, because a dead or demoted host may have the last one (R8.2-13).
+ */
 function forgetFormerHolders(
   node: Node,
   pods: PodHost,
@@ -104,9 +108,12 @@ function forgetFormerHolders(
   // A tombstone stays in memory permanently, and has no holders.
   if (entry.metadata.deletion !== null) entry.others.clear();
   if (replicaRuleOf(entry) === null) return;
-  for (const peer of [...entry.others.keys()])
-    if (!holders.some((holder) => holder.peer === peer) && !mayHaveEncryptedReplica(node, entry, peer))
-      entry.others.delete(peer);
+  for (const [peer, { print, keys }] of entry.others) {
+    if (holders.some((holder) => holder.peer === peer) || mayHaveEncryptedReplica(node, entry, peer))
+      continue;
+    if (entry.copy === null && print !== '') entry.others.set(peer, { ...createReplicaPeer(), print, keys });
+    else entry.others.delete(peer);
+  }
 }
 
 /** Drops overwritten versions after a legal hold ends. The caller stores the change. */

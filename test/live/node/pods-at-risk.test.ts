@@ -1,7 +1,9 @@
 import { expect } from 'chai';
 import { placesOf } from '../../../core/pods/base/placement.ts';
+import { EXPERIMENTAL } from '../../../core/trust/attestation.ts';
 import { listPodsAtRisk } from '../../../live/node/pods-at-risk.ts';
-import { PodOwner, podCluster, signPolicy } from '../../support/pods.ts';
+import { signRuling, submit } from '../../core/rulings/attestors.ts';
+import { holdersOf, PodOwner, podCluster, signPolicy } from '../../support/pods.ts';
 import { Rig, SECOND_US } from '../../support/rig.ts';
 
 /** Two hosts have a pod. `atRisk` is the first host's count for the removal of the second. */
@@ -30,6 +32,23 @@ describe('the pods that a removal may lose', () => {
     rig.advance(30 * SECOND_US);
     expect(atRisk()).to.equal(0);
   });
+
+  for (const mishap of ['revoked', 'long dead'])
+    it(`include one whose only replica is on a host that is ${mishap}`, () => {
+      const rig = new Rig(podCluster(['eu/de', 'eu/fr'])).start();
+      const ann = new PodOwner(rig);
+      ann.write(signPolicy(rig.cast, ann.peer, 1, 1), 'diary');
+      rig.advance(30 * SECOND_US);
+      expect(holdersOf(rig, ann.podId())).to.deep.equal(['host-2']);
+      const node = rig.node('host-1');
+      const now = () => rig.nowOf(rig.station('host-1'));
+      const [own, other] = placesOf(node, node.pods!.peerHosts, now());
+      if (mishap === 'revoked') submit(rig, 'front', signRuling(rig, 'host-2', EXPERIMENTAL));
+      else rig.crash('host-2');
+      rig.advance(900 * SECOND_US);
+      const removal = { leaving: [other], staying: [own] };
+      expect(listPodsAtRisk(node, node.pods!, removal, now())).to.deep.equal([ann.podId()]);
+    });
 
   it('R8.2-13: include one whose remaining replica is older', () => {
     const { rig, entry, atRisk } = start();
