@@ -109,7 +109,9 @@ export class LookupCacheCheck extends InternalCheck {
       if (searcher === machine.node.gateway?.searcher) this.noteAsked(world, machine, envelope);
     } else if (to !== from && !this.settled.has(search)) {
       this.settled.add(search);
-      if (search.tried.length === 1) this.checkCacheComplete(world, machine, searcher, search);
+      // A gateway that has first asked its own bridge read the cache earlier, when other nodes may have been dead.
+      const isFirstCall = search.tried.length === 1 && search.crossed.length === 0;
+      if (isFirstCall) this.checkCacheComplete(world, machine, searcher, search);
       this.checkCachedRoute(world, machine, memory, search, to);
     }
   }

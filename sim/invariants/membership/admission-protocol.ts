@@ -81,7 +81,8 @@ export class AdmissionProtocolCheck extends InternalCheck {
     if (ticket?.sponsor !== sponsor || !isOpen(world, ticket)) return;
     if (world.scenario.clusters[machine.cluster].governance !== undefined) return;
     ticket.signers.add(operator);
-    if (isSigned(world, ticket))
+    // A dishonest applicant can replace its own ticket with a forged application, which checks do not see.
+    if (isSigned(world, ticket) && world.machines[ticket.subject].adversary === null)
       this.owed.add(world, machine, kinds.JOINED, ticket.subject, 'has all signatures but does not admit');
   }
 
