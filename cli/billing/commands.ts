@@ -305,6 +305,7 @@ function addLedgerCommands(program: CliCommand): void {
     .option('--all', 'list all entries, not only the latest 20')
     .option('--out <file>', OUT_HELP)
     .option('--force', FORCE_HELP)
+    .yesOption()
     .jsonOption('list the entries as JSON')
     .examples('ledger reverse', 'ledger reverse "$ENTRY_ID" --reason "wrong amount"')
     .action(operatorAction(async () => (await import('./ledger-reverse.ts')).reverseEntry));

@@ -1,6 +1,9 @@
 /** `watershed ledger reverse`: enters a signed counter-entry for a mistaken ledger entry. */
 import { type LedgerDocument, ledgerDocumentShape } from '../../core/economy/ledger/documents.ts';
 import { isReversible, reversalOf } from '../../core/economy/ledger/records.ts';
+import { isPassedOn } from '../../core/economy/ledger/refunds.ts';
+import { confirmDestruction, type YesOption } from '../terminal/confirm.ts';
+import { labelOf } from './account-names.ts';
 import { CallFailed } from '../../live/client/caller.ts';
 import { checkLength } from './bank-reference.ts';
 import type { ClusterOptions } from '../connection/cluster-client.ts';
@@ -14,7 +17,7 @@ import { isoTime, printJson, refuseJson, type JsonOption } from '../terminal/jso
 import { jsonOf } from '../../core/board/shapes.ts';
 import { counted } from '../../formats/quantity-text.ts';
 
-export interface ReverseOptions extends ClusterOptions, OutOptions, JsonOption {
+export interface ReverseOptions extends ClusterOptions, OutOptions, JsonOption, YesOption {
   readonly reason?: string;
   readonly all?: boolean;
 }
@@ -45,8 +48,22 @@ export function reverseEntry(id: string | undefined, options: ReverseOptions): P
     const isAdopted = ledger.tariffs.some((one) => one.name === name) || ledger.records!.reversed?.has(name);
     if (document.kind === 'tariff' && log.archive !== null && !isAdopted)
       throw new CallFailed('this tariff has not been adopted; to stop it, vote no on its proposal');
-    await signAndSubmit(session, treasurer.draft(reversalOf(ids, document, log.wallUs, reason)), options);
+    await signAndSubmit(session, treasurer.draft(reversalOf(ids, document, log.wallUs, reason)), {
+      ...options,
+      confirm: () => confirmDebt(session, document, options),
+    });
   });
+}
+
+/** A bank can take back a payment that was refunded, so the ledger must be able to record the debt. */
+async function confirmDebt(session: Session, document: LedgerDocument, { yes }: YesOption): Promise<void> {
+  if (document.kind !== 'payment' || !isPassedOn(session.ledger.records!, document.subscriber, document))
+    return;
+  const description = [
+    `This payment has already been refunded or transferred. If you reverse it, ${labelOf(session, document.subscriber)} will owe that money.`,
+    'If the refund was not paid out, reverse the refund first.',
+  ];
+  await confirmDestruction({ description, yes });
 }
 
 function listEntries(

@@ -50,7 +50,7 @@ export async function requireConfirmation(confirmation: Confirmation): Promise<v
   if (!(await confirm(confirmation))) throw new CommandFailed('Nothing was changed.');
 }
 
-/** Like `requireConfirmation`, for an act that erases data or undoes a deletion. Without --yes, a script exits with 64. */
+/** Like `requireConfirmation`, for an act that can lose data or money, or undoes a deletion. Without --yes, a script exits with 64. */
 export async function confirmDestruction(
   confirmation: Omit<Confirmation, 'needsYes' | 'canAsk'>,
 ): Promise<void> {

@@ -71,18 +71,25 @@ function compareClaims(left: Measure<'refund'>, right: Measure<'refund'>): numbe
 }
 
 /**
- * Returns true if the recipient's later refunds needed a transfer's credit. Reversing the transfer would then let the
- * sender's account refund that credit again.
+ * Returns true if an account's later refunds needed the credit of a payment or a transfer to it. After a reversal, that
+ * credit could be refunded again from another account.
  */
-export function isPassedOn({ refunds = [], measures }: Records, transferName: string): boolean {
-  const transfer = refunds.find(({ name }) => name === transferName);
-  if (transfer === undefined || transfer.to === null) return false;
-  const limits = (measures?.get(transfer.to) ?? []).flatMap((one) =>
-    one.kind === 'refund' && one.liftedWallUs === null && one.wallUs >= transfer.wallUs
+export function isPassedOn(
+  { refunds = [], measures }: Records,
+  account: Peer,
+  credit: Pick<Refund, 'micros' | 'wallUs'>,
+): boolean {
+  const limits = (measures?.get(account) ?? []).flatMap((one) =>
+    one.kind === 'refund' && one.liftedWallUs === null && one.wallUs >= credit.wallUs
       ? [one.limit?.micros ?? 0]
       : [],
   );
-  return limits.length > 0 && sumRefunds(refunds, transfer.to) > Math.max(...limits) - transfer.micros;
+  return limits.length > 0 && sumRefunds(refunds, account) > Math.max(...limits) - credit.micros;
+}
+
+export function isTransferPassedOn(records: Records, transferName: string): boolean {
+  const transfer = records.refunds?.find(({ name }) => name === transferName);
+  return transfer !== undefined && transfer.to !== null && isPassedOn(records, transfer.to, transfer);
 }
 
 /** Returns the credit that has left an account. */

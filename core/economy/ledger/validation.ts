@@ -18,7 +18,7 @@ import {
   type EntryKind,
 } from './documents.ts';
 import { needsVote, subscriberOf, type Records } from './records.ts';
-import { isPassedOn, sumRefunds } from './refunds.ts';
+import { isTransferPassedOn, sumRefunds } from './refunds.ts';
 import { findTariffError, type TariffInForce } from './tariffs.ts';
 import { isRedeemed } from './vouchers.ts';
 import { because, type Reason } from '../../wording/reason.ts';
@@ -156,7 +156,7 @@ export function findTermsError(ledger: LedgerState, wallUs: number, document: Le
   const { pure, parameters, decided } = ledger;
   switch (document.kind) {
     case 'reversal':
-      if (isPassedOn(ledger.records(), document.entry)) return because('transfer-passed-on');
+      if (isTransferPassedOn(ledger.records(), document.entry)) return because('transfer-passed-on');
       return findReversalError(document, ledger.records(), decided, wallUs);
     case 'tariff': {
       const tariffs = ledger.tariffs();

@@ -132,6 +132,19 @@ describe("moving a member's credit", function () {
     expect(await balanceOf('Wes')).to.equal(-3.5e6);
   });
 
+  it('reverses a refunded payment only if the operator accepts the debt', async () => {
+    const paid = (await ledger('pay', await enrol('Xia'), '50EUR')).output;
+    const approve = /--approve \S+/.exec((await ledger('refund', 'Xia')).output)![0].split(' ');
+    await must('cluster', 'sign', ...approve, ...as(2));
+    const reverse = ['reverse', /ledger reverse (\w+)/.exec(paid)![1]];
+    const { code, output } = await cli('ledger', ...reverse, ...as(1));
+    expect(output).to.contain('already been refunded');
+    expect(code).to.equal(64);
+    expect(await balanceOf('Xia')).to.equal(0);
+    await ledger(...reverse, '--yes');
+    expect(await balanceOf('Xia')).to.equal(-50e6);
+  });
+
   it("does not tell the recipient of a transfer the sender's balance", async () => {
     const folder = join(hosts.root, 'noor');
     await must('pod', 'key', '--owner', folder);
