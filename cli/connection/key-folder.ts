@@ -5,7 +5,7 @@ import { CallError } from '../../live/base/call-outcome.ts';
 import { hasIdentity, LiveIds, readIdentity } from '../../live/base/identity.ts';
 import { DecisionLog } from '../../live/client/decision-log.ts';
 import { describeUnwritable, FolderSync, type OperatorFolder } from '../../live/client/kept/folder-sync.ts';
-import { KeptLedger, namedEntryOf } from '../../live/client/kept/kept-ledger.ts';
+import { keptLedgerOf, namedEntryOf } from '../../live/client/kept/kept-ledger.ts';
 import { syncWithNode } from '../../live/client/kept/resubmitting.ts';
 import { callAdmin } from '../../live/folder/admin-socket.ts';
 import { afterWrites, isFirstInCommand } from '../terminal/follow-ups.ts';
@@ -40,6 +40,7 @@ export async function fillKeyFolder(folder: string | null, nodeFolder: string): 
     const difference = await sync.compare(read);
     sync.keepLog(log);
     sync.keepEntries(difference);
+    sync.trust.merge(difference.trust);
     return false;
   });
 }
@@ -66,7 +67,7 @@ export function entryKeeperOf(
   let hasFailed = false;
   return (documents) => {
     try {
-      if (!hasFailed) new KeptLedger(folder, genesis).add(documents.map((one) => namedEntryOf(ids, one)));
+      if (!hasFailed) keptLedgerOf(folder, genesis).add(documents.map((one) => namedEntryOf(ids, one)));
     } catch (error) {
       hasFailed = true;
       warn(describeUnwritable(folder, error));

@@ -48,6 +48,11 @@ function attestationTerms(
   return { subject, level: trust, issuer, fromWallUs, untilWallUs: until, runBy };
 }
 
+/** Returns true for a batch that only ends peerings. */
+export function isEnding({ admissions, record, peerings }: BatchTerms): boolean {
+  return admissions.length + peerings.length === 0 && record === null;
+}
+
 /** Returns a batch with one operator's signatures. */
 export function endorse(terms: BatchTerms, { ids, peer: operator, sign }: Signer): Batch {
   const signatures = hashesOf(terms, operator, ids).map((hash) => sign(hash));

@@ -11,7 +11,7 @@ import type { Genesis } from '../schema/admission-documents.ts';
 import type { ClusterRecord } from '../schema/border-documents.ts';
 import { compareVersions } from '../schema/manifest.ts';
 import { genesisHash, isRemoved, presentSinceWallUs, termAt } from '../trust/genesis.ts';
-import { batchHash, grantsOf, isEndorsed, recordOf, type Grant } from './batches.ts';
+import { batchHash, grantsOf, isEnding, isEndorsed, recordOf, type Grant } from './batches.ts';
 import { mergeReport } from './reports.ts';
 import { mergeRevocationList, revocationListIn, standingKeyOf } from './revocation-lists.ts';
 import {
@@ -60,6 +60,8 @@ export interface BoardContext {
   wallUs(): number;
   /** Returns the current operators' validators. Only a running node needs them. */
   seats?(): readonly ValidatorSeat[];
+  /** Returns the earlier terms from which a closed node accepts the ends of peerings (R6.1-14). */
+  lostTerms?(): readonly Pick<Genesis, 'operators' | 'threshold'>[];
 }
 
 /** Values that are computed from a board on first use. They hold for one revision and one set of operators. */
@@ -116,15 +118,18 @@ export class Board<Ids extends Pure = Pure> {
 
   /** Merges the board that a node shows to an operator. Complete batches are verified against the operators at their date. */
   review({ cards, batches, partners, drafts }: BoardContents): this {
-    const isSigned = ({ terms, endorsements, isComplete }: Batch): boolean => {
-      const { operators, threshold } = termAt(this.authority, terms.fromWallUs);
-      const valid = endorsements.filter((one) => isComplete && isEndorsed(terms, one, this.ids));
-      const signers = operators.filter((operator) => valid.some((one) => one.operator === operator));
-      return terms.genesis === this.genesis && signers.length >= threshold;
-    };
-    this.adopt({ cards: [], batches: batches.filter(isSigned), partners, drafts: null });
+    const signed = batches.filter((one) => this.wasCompleted(one));
+    this.adopt({ cards: [], batches: signed, partners, drafts: null });
     this.merge({ cards, batches, partners: [], drafts });
     return this;
+  }
+
+  /** Returns true if enough of the operators at its date have signed a batch. */
+  private wasCompleted({ terms, endorsements, isComplete }: Batch): boolean {
+    const { operators, threshold } = termAt(this.authority, terms.fromWallUs);
+    const valid = endorsements.filter((one) => isComplete && isEndorsed(terms, one, this.ids));
+    const signers = operators.filter((operator) => valid.some((one) => one.operator === operator));
+    return terms.genesis === this.genesis && signers.length >= threshold;
   }
 
   /** Merges another copy of the board, and skips whatever in it is invalid. `sender` must be authenticated. */
@@ -210,14 +215,15 @@ export class Board<Ids extends Pure = Pure> {
   }
 
   /** Returns null if the batch is now on the board, and otherwise the reason. */
-  mergeBatch({ terms, endorsements }: Batch): Reason | null {
+  mergeBatch(received: Batch): Reason | null {
+    const { terms, endorsements } = received;
     const { ids, authority } = this;
     const hash = batchHash(terms, ids);
     const held = this.batches.get(hash);
     if (terms.genesis !== this.genesis) return because('batch-other-cluster');
     if (terms.fromWallUs > this.wallUs + MAX_AHEAD_US) return because('dated-in-future');
     if (terms.fromWallUs < presentSinceWallUs(authority))
-      return held?.isComplete === true ? null : because('batch-outdated');
+      return held?.isComplete === true ? null : this.mergeLostEnding(hash, received);
     const wasComplete = held?.isComplete === true;
     // An operator may have signed ahead of its removal, or at a node that did not know of the removal yet.
     const kept = (held?.endorsements ?? []).filter(
@@ -235,6 +241,18 @@ export class Board<Ids extends Pure = Pure> {
     const batch = { terms, endorsements: all, isComplete };
     if (this.isObsolete(batch)) return because('batch-expired');
     if (held === undefined && this.batches.size >= MAX_BATCHES) return because('board-full');
+    this.batches.set(hash, batch);
+    this.revision++;
+    return null;
+  }
+
+  /** Merges a batch of an earlier term, if it ends peerings and a rollback may have lost it. */
+  private mergeLostEnding(hash: string, batch: Batch): Reason | null {
+    const { terms } = batch;
+    const isLost = this.context.lostTerms?.().includes(termAt(this.authority, terms.fromWallUs)) === true;
+    if (!isLost || !isEnding(terms) || !this.wasCompleted(batch)) return because('batch-outdated');
+    if (this.isObsolete(batch)) return because('batch-expired');
+    if (this.batches.size >= MAX_BATCHES) return because('board-full');
     this.batches.set(hash, batch);
     this.revision++;
     return null;

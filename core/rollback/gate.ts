@@ -11,10 +11,10 @@ import type { GovernanceDocument } from '../governance/documents/documents.ts';
 import { GOVERNANCE_SUBMIT, GOVERNANCE_SUBMITTED } from '../governance/governance.ts';
 import type { Envelope } from '../kernel/envelope.ts';
 import { SECOND_US } from '../kernel/time.ts';
+import { isDemotion } from '../rulings/ruling.ts';
 import { RULE } from '../rulings/rulings.ts';
 import * as kinds from '../schema/kinds.ts';
 import { NOT_READY } from '../schema/outcomes.ts';
-import { EXPERIMENTAL } from '../trust/attestation.ts';
 import { because, type Reason } from '../wording/reason.ts';
 import { needsFreshSignature } from './entries.ts';
 import { rollbackStatusOf } from './state.ts';
@@ -65,8 +65,8 @@ function findNewEntryError(node: Node, document: LedgerDocument): Reason | null 
 
 function isOperatorsOrder(node: Node, { kind, from, body }: Envelope): boolean {
   if (kind === POD_ERASE) return true;
-  // Like a lock, a revocation only takes rights away. It also silences a stolen host that keeps closing the cluster.
-  if (kind === RULE && !body.ruling.audit && body.ruling.ceiling === EXPERIMENTAL) return false;
+  // Like a lock, a demotion takes rights away. A revocation also silences a stolen host that keeps closing the cluster.
+  if (kind === RULE && isDemotion(body.ruling)) return false;
   // Members pass on documents of these kinds that another node has accepted.
   const isSigned = kind === RULE || kind === REMITTANCE || kind === kinds.MODEL_NEWS;
   return isSigned && (node.membership?.table.find(from) ?? -1) < 0;

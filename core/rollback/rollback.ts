@@ -18,6 +18,9 @@
  *   and the sender has resubmitted, only the present term counts. Until then, an operator in office can enter a
  *   backdated entry with the keys that sufficed at the time of the backup, which no node can tell from a lost one.
  *   A backdated notice gains nothing, because pod hosts time it from the moment at which they store it.
+ * - Demotions of nodes and the ends of peerings also apply at once, and while the cluster is closed they may come from
+ *   any term since the surviving records. At worst, a removed operator takes a right away that the others can give again,
+ *   or replaces its own revocation of a node with a lesser demotion. Promotions and peering offers wait for the opening.
  * - Nothing is repeated, because the ledger is a set of hashes.
  * - Nothing is revived. The key folder of whoever signed a reversal has it, and reversals apply first. While a waived
  *   operator has not resubmitted, earlier unlocks, unblocks, notices and erasure orders are refused.

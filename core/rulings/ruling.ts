@@ -62,19 +62,28 @@ export function isAuthorised(config: NodeConfig, ruling: Ruling): boolean {
   return (ruling.audit ? isAuditor : isAttestor)(config, ruling.issuer);
 }
 
+/** Returns true if a ruling keeps its node below the highest level. */
+export function isDemotion({ audit, ceiling }: Ruling): boolean {
+  return !audit && ceiling < VERIFIED;
+}
+
 /** Returns true if two rulings on a node replace each other. A key's audit does not replace its other ruling. */
 export function isSameSeries(one: Ruling, other: Ruling): boolean {
   return one.issuer === other.issuer && !one.audit === !other.audit;
 }
 
+/** `formerIssuers` are keys without a role whose demotions are valid all the same. */
 export function findRulingError(
   pure: Pure,
   config: NodeConfig,
   wallUs: number,
   ruling: Ruling,
+  formerIssuers: readonly Peer[] = [],
 ): Reason | null {
   const { issuer, level, ceiling } = ruling;
-  if (!isAuthorised(config, ruling)) return ruling.audit ? because('audit-signer') : because('ruling-signer');
+  const isLost = isDemotion(ruling) && formerIssuers.includes(issuer);
+  if (!isLost && !isAuthorised(config, ruling))
+    return ruling.audit ? because('audit-signer') : because('ruling-signer');
   if (ruling.audit && issuer === ruling.subject) return because('audit-of-self');
   if (ruling.audit?.report === '' || ruling.audit?.disclosure === '') return because('audit-incomplete');
   if (ruling.genesis !== genesisHash(pure, config.genesis)) return because('ruling-other-cluster');

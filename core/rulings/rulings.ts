@@ -188,10 +188,8 @@ export const rulings: Feature<Rulings, RulingsRecord> = {
 };
 
 function onRule(step: RulingsStep, ruling: Ruling, envelope: Envelope): void {
-  // Only the issuer may submit a ruling, or an operator an audit, so that a stranger cannot cause disk writes by replaying one.
-  const isOwn =
-    envelope.from === ruling.issuer ||
-    (!!ruling.audit && isOperatorInOffice(step.node.config, envelope.from));
+  // Only the issuer or an operator may submit a ruling, so that a stranger cannot cause disk writes by replaying one.
+  const isOwn = envelope.from === ruling.issuer || isOperatorInOffice(step.node.config, envelope.from);
   const error = isOwn ? (findMergeError(step, ruling) ?? findBusyError(step)) : because('signer-only');
   if (error !== null) return step.reply(envelope, TRUST_RESULT, { fault: error });
   const n = storeRuling(step, ruling);

@@ -23,7 +23,7 @@ export function groupSumsOf(names: Iterable<string>): string[] {
   return groups.map(sumOf);
 }
 
-/** A ledger entry as JSON, with its hash. */
+/** A document as JSON, with its hash. */
 export interface NamedEntry {
   readonly name: string;
   readonly entry: unknown;
@@ -37,6 +37,8 @@ export interface KeptDifference {
   readonly isAwaited: boolean;
   /** The checksum of the node's charter, chosen decisions and settlements. */
   readonly logSum: string;
+  /** The node's rulings and peering batches, or null if their checksum equals the caller's. */
+  readonly trust: readonly NamedEntry[] | null;
   /** The groups whose checksums differ from the caller's. The lists below cover only these. */
   readonly groups: readonly number[];
   /** The entries that the operator should keep. */

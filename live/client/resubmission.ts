@@ -1,7 +1,8 @@
 /**
  * The calls by which an operator resubmits what a cluster has lost (R6.1-14). Make them at one node, in this order:
- * `resubmitDecisions`, `checkResubmission`, `resubmitEntries` and, if the node awaits it, `stateResubmitted`.
+ * `resubmitDecisions`, `resubmitTrust`, `checkResubmission`, `resubmitEntries` and, if the node awaits it, `stateResubmitted`.
  */
+import { batchShape, jsonOf } from '../../core/board/shapes.ts';
 import { LEDGER_SUBMITTED } from '../../core/economy/ledger.ts';
 import type { LedgerDocument } from '../../core/economy/ledger/documents.ts';
 import { MAX_PER_MESSAGE } from '../../core/economy/ledger/state.ts';
@@ -13,9 +14,11 @@ import {
   RESUBMISSION_NOTED,
   RESUBMITTED,
 } from '../../core/rollback/messages.ts';
+import { RULE, TRUST_RESULT } from '../../core/rulings/rulings.ts';
 import { codeOf, type Reason } from '../../core/wording/reason.ts';
 import { CallFailed, callSigned, outcomeOf, rejection, type Caller } from './caller.ts';
 import type { ResubmissionCheck } from '../base/resubmission-json.ts';
+import type { TrustDocument } from '../base/trust-documents.ts';
 
 const ANSWER_MS = 30_000;
 const BUSY_MS = 100;
@@ -50,6 +53,13 @@ export async function resubmitEntries(caller: Caller, entries: readonly LedgerDo
   for (const documents of batchesOf(entries, MAX_PER_MESSAGE))
     faults.push(...(await caller.ask(LEDGER_RESUBMIT, { documents }, LEDGER_SUBMITTED)).faults);
   return faults;
+}
+
+/** Returns the error, or '' if the node has stored the ruling or batch. */
+export async function resubmitTrust(caller: Caller, { ruling, batch }: TrustDocument): Promise<Reason> {
+  if (ruling !== null) return (await caller.ask(RULE, { ruling }, TRUST_RESULT)).fault;
+  const body = { batch: jsonOf(batchShape, batch!, caller.ids) };
+  return (await post<{ fault: Reason }>(caller, '/v1/cluster/kept', body)).fault;
 }
 
 /** States that the caller has resubmitted everything since `check`. Rejects with CallFailed unless the node counts it. */

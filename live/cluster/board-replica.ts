@@ -33,6 +33,7 @@ import { because, codeOf, explain, type Reason, type ReasonCode } from '../../co
 import { JOIN_RETRY_US, TICK_US } from '../../core/board/sync-plan.ts';
 import type { UserListener } from '../http/access/user-listener.ts';
 import { submitCouncilCharter } from './drafts.ts';
+import { lostTermsOf } from '../../core/rollback/state.ts';
 import { seatsKnownTo } from '../../core/board/missed-batches.ts';
 
 /** Interval for passing the documents to the core again, in case an index node missed their announcement. */
@@ -83,11 +84,10 @@ export class BoardReplica {
     this.live = live;
     this.console = console;
     this.log = log;
-    this.board = liveBoard(
-      live.ids,
-      () => live.driver.node.config.genesis,
-      () => seatsKnownTo(live.driver.node, this.board.wallUs),
-    ).adopt(state.board);
+    this.board = liveBoard(live.ids, () => live.driver.node.config.genesis, {
+      seats: () => seatsKnownTo(live.driver.node, this.board.wallUs),
+      lostTerms: () => lostTermsOf(live.driver.node),
+    }).adopt(state.board);
     this.storedRevision = this.board.revision;
     this.invitations = state.invitations;
     this.hasLeft = state.hasLeft;

@@ -1,9 +1,8 @@
 /** Binds the core's board to the real clock and to real keys. */
-import { Board } from '../../core/board/board.ts';
+import { Board, type BoardContext } from '../../core/board/board.ts';
 import type { Signer } from '../../core/board/shapes.ts';
 import type { Genesis } from '../../core/schema/admission-documents.ts';
 import { signHash, type Identity, type LiveIds } from '../base/identity.ts';
-import type { ValidatorSeat } from '../../core/board/missed-batches.ts';
 
 /** The longest wait for a departure. The core's own time limits end it sooner. */
 export const LEAVE_MS = 24 * 3_600_000;
@@ -17,9 +16,9 @@ export type LiveBoard = Board<LiveIds>;
 export function liveBoard(
   ids: LiveIds,
   authority: () => Genesis,
-  seats: () => readonly ValidatorSeat[] = () => [],
+  running: Pick<BoardContext, 'seats' | 'lostTerms'> = {},
 ): LiveBoard {
-  return new Board(ids, { authority, wallUs, seats });
+  return new Board(ids, { authority, wallUs, ...running });
 }
 
 export function signerOf(key: Identity, ids: LiveIds): Signer {

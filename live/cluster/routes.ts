@@ -39,6 +39,7 @@ export function routeCluster(app: Express, live: LiveNode): void {
     };
   app.get('/v1/cluster', handle(operations.view));
   app.post('/v1/cluster', readLarge, handle(operations.submit));
+  app.post('/v1/cluster/kept', readReport, handle(operations.resubmit));
   app.post('/v1/cluster/invitations', readSmall, handle(operations.invite));
   app.post('/v1/cluster/partners', readSmall, handle(operations.introduce));
   app.post('/v1/cluster/partners/revocations', readReport, handle(relayRevocations));

@@ -10,8 +10,10 @@ import { CallFailed } from '../caller.ts';
 import type { DecisionLog } from '../decision-log.ts';
 import { readLedgerDocument } from '../ledger-client.ts';
 import { readKeptState, updateKeptState, type KeptState } from './completeness.ts';
-import { KeptLedger, findClearedMemos, namedEntryOf } from './kept-ledger.ts';
+import { findClearedMemos, keptLedgerOf, namedEntryOf } from './kept-ledger.ts';
+import type { KeptLines } from './kept-lines.ts';
 import { documentsOfLog, keepLog, logFileOf, readKeptLog } from './kept-log.ts';
+import { KeptTrust } from './kept-trust.ts';
 
 export interface OperatorFolder {
   readonly folder: string;
@@ -31,10 +33,11 @@ export class FolderSync {
   readonly genesis: string;
   /** The charter, decisions and settlements that the folder had at the start. */
   readonly keptLog: readonly GovernanceDocument[];
+  readonly trust: KeptTrust;
   state: KeptState;
   /** True once a write has failed. */
   private hasFailed = false;
-  private readonly ledger: KeptLedger;
+  private readonly ledger: KeptLines;
   private readonly entries: Map<string, unknown>;
 
   /** Throws if the folder cannot be read. */
@@ -43,7 +46,8 @@ export class FolderSync {
     this.state = readKeptState(operator.folder, genesis);
     this.operator = operator;
     this.genesis = genesis;
-    this.ledger = new KeptLedger(operator.folder, genesis);
+    this.ledger = keptLedgerOf(operator.folder, genesis);
+    this.trust = new KeptTrust(operator.folder, genesis, ids, (act) => this.write(act));
     this.entries = this.ledger.read();
     this.keptLog = this.readLog();
   }
@@ -81,7 +85,8 @@ export class FolderSync {
 
   async compare(read: ReadRoute): Promise<KeptDifference> {
     const sums = groupSumsOf(this.entries.keys()).join('');
-    const answer = await read(`/v1/cluster/kept?operator=${this.operator.identity.id}&sums=${sums}`);
+    const query = `operator=${this.operator.identity.id}&sums=${sums}&trust=${this.trust.sum}`;
+    const answer = await read(`/v1/cluster/kept?${query}`);
     if (!Array.isArray(answer['entries'])) throw new CallFailed('the node did not list its entries');
     return answer as unknown as KeptDifference;
   }

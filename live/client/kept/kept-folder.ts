@@ -2,7 +2,7 @@
  * An operator's key folder keeps what the key has signed, so that a cluster that goes back in time gets it again
  * (R6.1-14). Each cluster has a subfolder, which is named after the hash of its genesis record.
  *
- * - kept-log.ts stores the decision log, and kept-ledger.ts the ledger entries.
+ * - kept-log.ts stores the decision log, kept-ledger.ts the ledger entries, and kept-trust.ts the rulings and peerings.
  * - completeness.ts records whether they cover the time before a rollback.
  * - folder-sync.ts fills the folder from a node, and resubmitting.ts sends the node what it lacks.
  */

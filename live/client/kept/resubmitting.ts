@@ -1,5 +1,5 @@
 /**
- * Sends a node the decisions and ledger entries that a key folder has and the node lacks, decisions first. If the cluster
+ * Sends a node the documents that a key folder has and the node lacks, decisions first. If the cluster
  * waits for this operator, it then states that the operator has resubmitted.
  */
 import type { LedgerDocument } from '../../../core/economy/ledger/documents.ts';
@@ -7,16 +7,24 @@ import { inResubmissionStages } from '../../../core/economy/ledger/kept-entries.
 import { nameOfDocument } from '../../../core/economy/ledger/names.ts';
 import { codeOf, explain, type Reason } from '../../../core/wording/reason.ts';
 import { counted } from '../../../formats/quantity-text.ts';
+import type { LiveIds } from '../../base/identity.ts';
 import type { KeptDifference } from '../../base/name-sums.ts';
+import { nameOfTrustDocument, takesRights, type TrustDocument } from '../../base/trust-documents.ts';
 import { Caller, CallFailed, readFrom, rejection } from '../caller.ts';
 import { DecisionLog } from '../decision-log.ts';
-import { checkResubmission, resubmitDecisions, resubmitEntries, stateResubmitted } from '../resubmission.ts';
+import {
+  checkResubmission,
+  resubmitDecisions,
+  resubmitEntries,
+  resubmitTrust,
+  stateResubmitted,
+} from '../resubmission.ts';
 import { FolderSync, type OperatorFolder, type ReadRoute } from './folder-sync.ts';
 import { documentsOfLog, findMissing } from './kept-log.ts';
 import type { RollbackCard } from '../../base/resubmission-json.ts';
 
 /** Refusals that may pass. They stop a resubmission, because a later stage must not overtake the refused entry. */
-const TRANSIENT = ['disk-busy', 'disk-write-failed', 'ledger-full'];
+const TRANSIENT = ['disk-busy', 'disk-write-failed', 'ledger-full', 'waiting-for-disk', 'applied-not-stored'];
 const MAX_WARNINGS = 10;
 const ACKNOWLEDGE = "a node's owner can open the cluster with `watershed node acknowledge-restore DIR --yes`";
 
@@ -60,12 +68,38 @@ class Resubmission {
     const difference = await this.compare();
     const hasDecisions = sync.hasSameLog(difference) || (await this.exchangeLogs());
     const lacking = sync.keepEntries(difference);
+    const trust = sync.trust.merge(difference.trust);
+    const { rollback } = difference;
+    await this.sendTrust(trust.filter(takesRights), rollback?.wallUs);
     const hasWork = lacking.length > 0 || difference.isAwaited;
     const wasLast = hasWork && (await this.resubmit(lacking, hasDecisions));
-    if (!wasLast && (difference.rollback?.state ?? 'open') !== 'open')
+    if (wasLast || (rollback?.state ?? 'open') === 'open')
+      await this.sendTrust(
+        trust.filter((one) => !takesRights(one)),
+        rollback?.wallUs,
+      );
+    else
       sync.operator.warn(
         'the cluster is closed, and its balances lack the resubmitted entries until it opens',
       );
+  }
+
+  private async sendTrust(documents: readonly TrustDocument[], rollbackWallUs = 0): Promise<void> {
+    const { caller, sync } = this;
+    const refusals: Refusal[] = [];
+    for (const document of documents) {
+      this.hasBegun = true;
+      const reason = await resubmitTrust(caller, document);
+      if (reason === '') continue;
+      if (TRANSIENT.includes(codeOf(reason) ?? '')) throw rejection(caller.card.name, reason);
+      const name = nameOfTrustDocument(sync.ids, document);
+      const { ruling, batch } = document;
+      // Without a rollback, this is a new node, which takes nothing from former operators.
+      const isLost = (ruling?.wallUs ?? batch!.terms.fromWallUs) <= rollbackWallUs;
+      if (codeOf(reason) === 'batch-expired') sync.trust.drop(new Set([name]));
+      else if (isLost) refusals.push({ name, what: describeTrust(sync.ids, document), reason });
+    }
+    this.reportRefusals(refusals);
   }
 
   /** Returns true if the cluster has waited only for this operator. */
@@ -83,7 +117,7 @@ class Resubmission {
       // While it waited for this operator, an open cluster refused earlier unlocks and erasures.
       refusals = await this.sendEntries([...refusals.keys()]);
     }
-    this.reportRefusals(refusals);
+    this.reportRefusals([...refusals].map(([entry, reason]) => refusalOf(sync.ids, entry, reason)));
     const accepted = entries.length - refusals.size;
     if (accepted > 0 && check.rollback !== null)
       sync.operator.note(`resubmitted ${counted(accepted, 'ledger entry', 'ledger entries')}`);
@@ -145,15 +179,13 @@ class Resubmission {
     return refusals;
   }
 
-  /** A refused entry is sent again with each command, but reported once. */
-  private reportRefusals(refusals: ReadonlyMap<LedgerDocument, Reason>): void {
+  /** A refused document is sent again with each command, but reported once. */
+  private reportRefusals(refusals: readonly Refusal[]): void {
     const { sync } = this;
     const reported = new Set(sync.state.refused);
-    const news = [...refusals]
-      .map(([entry, reason]) => ({ name: nameOfDocument(sync.ids, entry), entry, reason }))
-      .filter(({ name }) => !reported.has(name))
-      .slice(0, MAX_WARNINGS);
-    for (const { name, entry, reason } of news) sync.operator.warn(describeRefusal(name, entry, reason));
+    const news = refusals.filter(({ name }) => !reported.has(name)).slice(0, MAX_WARNINGS);
+    for (const { what, reason } of news)
+      sync.operator.warn(`the cluster has lost ${what}, and refuses it now: ${explain(reason)}`);
     if (news.length > 0) sync.updateState({ refused: [...reported, ...news.map(({ name }) => name)] });
   }
 
@@ -168,9 +200,22 @@ class Resubmission {
   }
 }
 
-function describeRefusal(name: string, entry: LedgerDocument, reason: Reason): string {
+interface Refusal {
+  readonly name: string;
+  readonly what: string;
+  readonly reason: Reason;
+}
+
+function refusalOf(ids: LiveIds, entry: LedgerDocument, reason: Reason): Refusal {
+  const name = nameOfDocument(ids, entry);
   const kind = entry.kind === 'reversal' ? `reversal of a ${entry.entryKind}` : entry.kind;
-  return `the cluster has lost the ${kind} ${name.slice(0, 8)}, and refuses it now: ${explain(reason)}`;
+  return { name, what: `the ${kind} ${name.slice(0, 8)}`, reason };
+}
+
+function describeTrust(ids: LiveIds, document: TrustDocument): string {
+  if (document.ruling !== null)
+    return `a ruling on the node ${ids.idOf(document.ruling.subject).slice(0, 12)}`;
+  return takesRights(document) ? 'the end of a peering' : 'a peering offer';
 }
 
 function describeProgress(cluster: string, refused: number, missing: number): string {

@@ -94,6 +94,7 @@ export const ROUTES: readonly RouteRule[] = [
 
   { method: 'get', path: '/v1/cluster', allow: ['operator'] },
   { method: 'get', path: '/v1/cluster/kept', allow: ['operator'] },
+  { method: 'post', path: '/v1/cluster/kept', allow: ['operator'] },
   { method: 'post', path: '/v1/cluster', allow: ['operator'] },
   { method: 'post', path: '/v1/cluster/invitations', allow: ['operator'] },
   { method: 'post', path: '/v1/cluster/partners', allow: ['operator'] },

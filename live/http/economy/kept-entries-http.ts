@@ -1,5 +1,6 @@
 /** `GET /v1/cluster/kept`: tells an operator's key folder how it differs from this node (R6.1-14). */
 import type { Express, Request } from 'express';
+import { rulingsOf } from '../../../core/board/renewal.ts';
 import { ledgerDocumentShape, type LedgerDocument } from '../../../core/economy/ledger/documents.ts';
 import { isKeptByOperators, personalNameIn } from '../../../core/economy/ledger/kept-entries.ts';
 import { CLUSTER } from '../../../core/governance/documents/documents.ts';
@@ -15,7 +16,9 @@ import {
   SUM_DIGITS,
   sumOf,
   type KeptDifference,
+  type NamedEntry,
 } from '../../base/name-sums.ts';
+import { isKeptBatch, nameOfTrustDocument, trustDocumentShape } from '../../base/trust-documents.ts';
 import type { LiveNode } from '../../node/live-node.ts';
 import { sendError } from '../base/http-replies.ts';
 import { shownDocumentsOf } from './cleared-names.ts';
@@ -61,10 +64,24 @@ function describeDifference(live: LiveNode, query: Request['query']): KeptDiffer
     rollback: status && { wallUs: status.wallUs, state: status.state },
     isAwaited: status?.missing.includes(operator) ?? false,
     logSum: sumOf(listLog(live)),
+    trust: listTrust(live, query['trust']),
     groups,
     entries,
     cleared: cleared.filter(differs),
   };
+}
+
+function listTrust({ driver, board, ids }: LiveNode, theirSum: unknown): NamedEntry[] | null {
+  const documents = [
+    ...[...rulingsOf(driver.node).values()].flat().map((ruling) => ({ ruling, batch: null })),
+    ...(board?.complete ?? []).filter(isKeptBatch).map((batch) => ({ ruling: null, batch })),
+  ];
+  const names = documents.map((one) => nameOfTrustDocument(ids, one));
+  if (sumOf(names) === theirSum) return null;
+  return documents.map((one, i) => ({
+    name: names[i],
+    entry: toJson(trustDocumentShape, one, (peer) => ids.idOf(peer)),
+  }));
 }
 
 function readSums(text: unknown): string[] {

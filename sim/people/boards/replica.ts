@@ -19,6 +19,7 @@ import type { Peer, Pure } from '../../../core/kernel/peers.ts';
 import type { Shape } from '../../../core/kernel/shape.ts';
 import { certificateOf, isDeparting } from '../../../core/membership/affiliation.ts';
 import { isStarted } from '../../../core/membership/members.ts';
+import { lostTermsOf } from '../../../core/rollback/state.ts';
 import { READY } from '../../../core/node/node-state.ts';
 import { KINDS } from '../../../core/node/protocol.ts';
 import type { Certificate, Genesis, Seed } from '../../../core/schema/admission-documents.ts';
@@ -94,6 +95,10 @@ export class Replica implements BoardContext {
 
   seats(): readonly ValidatorSeat[] {
     return seatsKnownTo(this.machine.node, this.wallUs());
+  }
+
+  lostTerms(): ReturnType<typeof lostTermsOf> {
+    return lostTermsOf(this.machine.node);
   }
 
   pick(count: number): number {

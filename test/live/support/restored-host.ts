@@ -11,7 +11,7 @@ export class RestoredHost {
   readonly keys: readonly string[];
   private readonly root: string;
 
-  private constructor(root: string, host: Host, keys: readonly string[]) {
+  constructor(root: string, host: Host, keys: readonly string[]) {
     this.root = root;
     this.host = host;
     this.keys = keys;
