@@ -40,7 +40,8 @@ import {
 } from './shapes.ts';
 import { because, type Reason } from '../wording/reason.ts';
 import { draftHash, isDraftEndorsed, isDraftFor, signersOf } from './drafts.ts';
-import { verifyMissedBatch, type ValidatorSeat } from './missed-batches.ts';
+import type { ValidatorSeat } from '../governance/known-seats.ts';
+import { verifyMissedBatch } from './missed-batches.ts';
 
 /** An expired admission can be renewed for this long. After that the node needs a new invitation. */
 const RENEWABLE_US = 365 * DAY_US;

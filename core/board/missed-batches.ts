@@ -5,34 +5,11 @@
  * confirm such a batch: either the threshold of them have signed it, which would also suffice for a new batch, or each
  * of a majority has signed it or has a validator that holds it as complete. That majority must also meet the threshold.
  */
-import type { Node } from '../feature/node.ts';
-import { rulesAt, type Seat } from '../governance/rules/rules.ts';
-import { clusterArchiveOf } from '../governance/state.ts';
 import type { Peer, Pure } from '../kernel/peers.ts';
 import type { Genesis } from '../schema/admission-documents.ts';
-import { isRemoved, termAt } from '../trust/genesis.ts';
+import { termAt } from '../trust/genesis.ts';
 import { isEndorsed } from './batches.ts';
 import type { Batch } from './shapes.ts';
-
-export type ValidatorSeat = Pick<Seat, 'operator' | 'validator'>;
-
-export function seatsKnownTo(node: Node, wallUs: number): readonly ValidatorSeat[] {
-  const chain = clusterArchiveOf(node)?.chain;
-  return chain === undefined ? [] : rulesAt(chain, chain.effects, wallUs).seats;
-}
-
-/**
- * Returns the validators whose admissions this node's board lacks, e.g. after a restore. The node may refuse them as
- * members, but must let them show their boards, because only they can confirm those admissions.
- */
-export function unlistedValidatorsOf(node: Node, wallUs: number): Peer[] {
-  const { admitted, departed = [], genesis } = node.config;
-  if (admitted === undefined) return [];
-  const isListed = (peer: Peer): boolean => admitted.some(({ subject }) => subject === peer);
-  return seatsKnownTo(node, wallUs)
-    .map(({ validator }) => validator)
-    .filter((peer) => !isListed(peer) && !departed.includes(peer) && !isRemoved(genesis, peer));
-}
 
 /**
  * Returns the batch with only its valid signatures, or null if it was incomplete in its own term or is unconfirmed.

@@ -7,7 +7,7 @@ import { isStarted } from '../membership/members.ts';
 import type { Seed } from '../schema/admission-documents.ts';
 import { presentSinceWallUs } from '../trust/genesis.ts';
 import type { Board } from './board.ts';
-import { seatsKnownTo } from './missed-batches.ts';
+import { seatsKnownTo } from '../governance/known-seats.ts';
 import { RevocationWriter } from './revocation-writer.ts';
 import type { RevocationList } from './shapes.ts';
 import { contactsOf, knownBridgesOf } from './standing.ts';

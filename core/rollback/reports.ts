@@ -1,5 +1,5 @@
 /** The exchange by which a marked node looks for an intact peer, and members replicate the latest rollback. */
-import { unlistedValidatorsOf } from '../board/missed-batches.ts';
+import { unlistedValidatorsOf } from '../governance/known-seats.ts';
 import { isKeyHost } from '../economy/api-keys/hosts.ts';
 import { HOST_TYPES } from '../economy/api-keys/state.ts';
 import { requestLedgerSums } from '../economy/ledger/gossip.ts';

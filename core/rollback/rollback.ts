@@ -149,6 +149,7 @@ export const rollback: Feature<Rollbacks, Saved> = {
   onWake: runRound,
   configure: (state) => ({
     isClosed: state.mark !== null || state.rollback?.isOpen === false,
+    firstLostTerm: (state.mark ?? state.rollback)?.firstTerm,
     isResubmitted: state.rollback?.isOpen === true && state.rollback.waived.length === 0,
   }),
 };

@@ -106,12 +106,6 @@ export function rollbackStatusOf({ features, config }: Node): RollbackStatus | n
   return { ...known, state: 'open', missing: missing.filter((one) => waived.includes(one)) };
 }
 
-/** While a node is closed: the operator terms in which its lost documents may have been signed. Otherwise none. */
-export function lostTermsOf(node: Node): ReturnType<typeof termsOf> {
-  const { isClosed, genesis } = node.config;
-  return isClosed === true ? termsOf(genesis).slice(rollbackStatusOf(node)!.firstTerm) : [];
-}
-
 /** Returns true while the ledger, the decision log or this feature has a record that is not on disk. */
 export function isStoring({ features }: Node): boolean {
   const writes = [...(features.writes?.values() ?? [])];

@@ -3,7 +3,7 @@ import type { Node } from '../feature/node.ts';
 import { nameSetOf } from '../kernel/name-set.ts';
 import type { Peer } from '../kernel/peers.ts';
 import { flag, integer, list, record, shared, type Of } from '../kernel/shape.ts';
-import { lostTermsOf } from '../rollback/state.ts';
+import { lostTermsOf } from '../trust/authority.ts';
 import { kindOf } from '../schema/kinds.ts';
 import {
   findRulingError,
@@ -63,7 +63,7 @@ export function findMergeError(step: RulingsStep, ruling: Ruling): Reason | null
   const { pure, config } = step.node;
   const known = storedVersionOf(step, ruling);
   if (known !== undefined && outranks(known, ruling)) return because('later-ruling');
-  const formerIssuers = lostTermsOf(step.node).flatMap(({ operators }) => operators);
+  const formerIssuers = lostTermsOf(config).flatMap(({ operators }) => operators);
   const error = findRulingError(pure, config, step.now.wallUs, ruling, formerIssuers);
   if (error !== null || known !== undefined || step.state === null) return error;
   const { rulings } = step.state;

@@ -148,6 +148,8 @@ export interface NodeConfig {
   readonly voidedKeysWallUs?: number | undefined;
   /** True while this node's records may be outdated, or its cluster awaits the operators' resubmissions (R6.1-14). */
   readonly isClosed?: boolean | undefined;
+  /** While the node is closed: the index of the last operator term that its surviving records knew. */
+  readonly firstLostTerm?: number | undefined;
   /** True if every operator has resubmitted since the cluster's latest rollback. */
   readonly isResubmitted?: boolean | undefined;
   /** Set by governance, never by the operator. Absent until the first decision. */

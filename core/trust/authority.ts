@@ -24,6 +24,11 @@ export function isAdmin(config: Pick<NodeConfig, 'genesis' | 'orderedBy'>, key: 
   return key === orderedBy[0] || (orderedBy.includes(key) && !isFormerOperator(config, key));
 }
 
+/** While a node is closed: the operator terms in which its lost documents may have been signed. Otherwise none. */
+export function lostTermsOf({ isClosed, firstLostTerm, genesis }: NodeConfig): ReturnType<typeof termsOf> {
+  return isClosed === true ? termsOf(genesis).slice(firstLostTerm) : [];
+}
+
 export type Attestors = Pick<NodeConfig, 'genesis' | 'attestors' | 'decided'>;
 
 export function isAttestor(config: Attestors, key: Peer): boolean {

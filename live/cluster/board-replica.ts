@@ -33,8 +33,8 @@ import { because, codeOf, explain, type Reason, type ReasonCode } from '../../co
 import { JOIN_RETRY_US, TICK_US } from '../../core/board/sync-plan.ts';
 import type { UserListener } from '../http/access/user-listener.ts';
 import { submitCouncilCharter } from './drafts.ts';
-import { lostTermsOf } from '../../core/rollback/state.ts';
-import { seatsKnownTo } from '../../core/board/missed-batches.ts';
+import { lostTermsOf } from '../../core/trust/authority.ts';
+import { seatsKnownTo } from '../../core/governance/known-seats.ts';
 
 /** Interval for passing the documents to the core again, in case an index node missed their announcement. */
 const RESUPPLY_MS = 600_000;
@@ -86,7 +86,7 @@ export class BoardReplica {
     this.log = log;
     this.board = liveBoard(live.ids, () => live.driver.node.config.genesis, {
       seats: () => seatsKnownTo(live.driver.node, this.board.wallUs),
-      lostTerms: () => lostTermsOf(live.driver.node),
+      lostTerms: () => lostTermsOf(live.driver.node.config),
     }).adopt(state.board);
     this.storedRevision = this.board.revision;
     this.invitations = state.invitations;

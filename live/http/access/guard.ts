@@ -4,7 +4,7 @@ import type { Peer } from '../../../core/kernel/peers.ts';
 import { tokenIn } from '../../base/api-token.ts';
 import { findSiteError } from '../../../formats/host-check.ts';
 import { isSigned } from '../../base/signed-request.ts';
-import { unlistedValidatorsOf } from '../../../core/board/missed-batches.ts';
+import { unlistedValidatorsOf } from '../../../core/governance/known-seats.ts';
 import { peerIdOf } from '../../net/peer-tls.ts';
 import type { LiveNode } from '../../node/live-node.ts';
 import { authenticateKey, type ApiKey } from './api-key-access.ts';

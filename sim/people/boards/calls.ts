@@ -1,4 +1,4 @@
-import { unlistedValidatorsOf } from '../../../core/board/missed-batches.ts';
+import { unlistedValidatorsOf } from '../../../core/governance/known-seats.ts';
 import {
   deliveryShape,
   isConfirmed,

@@ -19,7 +19,7 @@ import type { Peer, Pure } from '../../../core/kernel/peers.ts';
 import type { Shape } from '../../../core/kernel/shape.ts';
 import { certificateOf, isDeparting } from '../../../core/membership/affiliation.ts';
 import { isStarted } from '../../../core/membership/members.ts';
-import { lostTermsOf } from '../../../core/rollback/state.ts';
+import { lostTermsOf } from '../../../core/trust/authority.ts';
 import { READY } from '../../../core/node/node-state.ts';
 import { KINDS } from '../../../core/node/protocol.ts';
 import type { Certificate, Genesis, Seed } from '../../../core/schema/admission-documents.ts';
@@ -30,7 +30,7 @@ import { renumber } from '../../base/wire.ts';
 import { drawKeyed } from '../../engine/seeds.ts';
 import type { Machine } from '../../world/machine.ts';
 import type { World } from '../../world/world.ts';
-import { seatsKnownTo, type ValidatorSeat } from '../../../core/board/missed-batches.ts';
+import { seatsKnownTo, type ValidatorSeat } from '../../../core/governance/known-seats.ts';
 
 export function signerOf({ identities }: World, ids: Pure, peer: Peer): Signer {
   return { ids, peer, sign: (hash) => identities.mint(identities.peerOf(ids.idOf(peer)), hash) };
@@ -98,7 +98,7 @@ export class Replica implements BoardContext {
   }
 
   lostTerms(): ReturnType<typeof lostTermsOf> {
-    return lostTermsOf(this.machine.node);
+    return lostTermsOf(this.machine.node.config);
   }
 
   pick(count: number): number {
