@@ -9,7 +9,7 @@ import type { LostMajority, RemovalEffects } from '../../live/node/removal-effec
 import { warn } from '../trust/rulings.ts';
 import type { TrustContext } from '../trust/session.ts';
 import { removedIdsIn } from './removed-nodes.ts';
-import { canStillPass } from './vote-counts.ts';
+import { canStillPass } from '../../core/governance/open-votes.ts';
 
 const WITHOUT_MAJORITY = {
   'key hosts': 'every API key is refused',
@@ -65,7 +65,7 @@ function namesOf(hosts: readonly Member[]): string {
 /** Returns the ids of the nodes that open proposals may still remove. */
 function listPendingRemovals(log: DecisionLog): string[] {
   return log.proposals.flatMap(([name, proposal]) =>
-    canStillPass(log, name, proposal) ? removedIdsIn(log, proposal.changes) : [],
+    canStillPass(log.ids, log.archive!, name, proposal) ? removedIdsIn(log, proposal.changes) : [],
   );
 }
 

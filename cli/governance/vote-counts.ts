@@ -1,10 +1,9 @@
 /** Tells operators how many votes a rule requires, and which delegations exceed a delegate's limit. */
 import { openDocumentsOf } from '../../core/governance/log/archive.ts';
-import { votersOn } from '../../core/governance/councils/model-reviews.ts';
-import { trackOf, type Chain } from '../../core/governance/log/chain.ts';
+import type { Chain } from '../../core/governance/log/chain.ts';
 import { CHANGES, type Change } from '../../core/governance/documents/changes.ts';
-import { PASSED, YES, type Proposal } from '../../core/governance/documents/documents.ts';
-import { countBallots, findVotesNeeded } from '../../core/governance/voting/tally.ts';
+import { PASSED } from '../../core/governance/documents/documents.ts';
+import { findVotesNeeded } from '../../core/governance/voting/tally.ts';
 import { changeTrack, type Track } from '../../core/governance/documents/tracks.ts';
 import {
   delegateLimit,
@@ -30,19 +29,6 @@ export function describeVotesNeeded(track: Track, electorate: number, voter = 'o
   });
   const least = Math.max(1, votes, Math.ceil((track.yesPpm * electorate) / 1_000_000));
   return `${least} of ${counted(electorate, voter)} must vote; if all vote yes or no, it needs ${yes} yes`;
-}
-
-/** Returns false if an open proposal would fail even if everyone who has not voted yet voted yes. */
-export function canStillPass({ archive, ids }: DecisionLog, name: string, proposal: Proposal): boolean {
-  const { chain } = archive!;
-  const track = trackOf(chain, proposal);
-  if (track === undefined) return false;
-  const voters = votersOn(ids, chain, proposal);
-  const cast = openDocumentsOf(archive!, 'ballot').filter((one) => one.proposal === name);
-  const hoped = voters
-    .filter((voter) => cast.every(({ operator }) => operator !== voter))
-    .map((operator) => ({ operator, choice: [YES] }));
-  return countBallots(track, voters, [...cast, ...hoped], []).outcome === PASSED;
 }
 
 /** Returns the voting tracks that a proposal changes, with the changes applied. */

@@ -1,6 +1,7 @@
 /** Finds the steps that must precede the removal of a lost node. It performs no I/O. */
 import { CHANGES } from '../../core/governance/documents/changes.ts';
 import { sortedOpenDocuments } from '../../core/governance/log/archive.ts';
+import { canStillPass } from '../../core/governance/open-votes.ts';
 import { findActiveEffects } from '../../core/governance/rules/effects.ts';
 import {
   adviseInvitation,
@@ -29,7 +30,7 @@ export interface RemovalSteps {
   readonly removed: readonly string[];
   /** The ids of the stopped hosts whose removal may lose pods. */
   readonly irreplaceable: readonly string[];
-  /** The open proposals that do nothing but remove nodes. */
+  /** The open proposals that do nothing but remove nodes, and can still pass. */
   readonly proposals: readonly {
     readonly id: string;
     readonly nodes: readonly string[];
@@ -57,6 +58,7 @@ export function findRemovalSteps(
     proposals: open.flatMap(([id, { proposal }]) => {
       const { changes } = proposal!;
       if (!changes.every(({ what, value }) => CHANGES[what] === 'node' && value === 0)) return [];
+      if (!canStillPass(view.node.pure, log!.archive, id, proposal!)) return [];
       const nodes = changes.map(({ subject }) => view.node.pure.idOf(subject!));
       return { id, nodes, losesData: changes.some(({ losesData }) => losesData === true) };
     }),
