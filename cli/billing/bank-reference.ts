@@ -1,16 +1,12 @@
 /** Reads the date and bank reference of a payment from the command line. */
 import { HOUR_US } from '../../core/kernel/time.ts';
+import type { BankLine } from '../../live/client/repeated-payments.ts';
 import { readDate } from '../../live/client/times.ts';
 import { UsageError } from '../terminal/usage.ts';
 
 export interface BankOptions {
   readonly reference?: string;
   readonly on?: string;
-}
-
-export interface BankLine {
-  readonly wallUs: number;
-  readonly reference: string;
 }
 
 /** Size limit of a reference or payee. Nodes drop messages that exceed it. */
@@ -23,11 +19,6 @@ export function readBankLine({ on, reference = '' }: BankOptions, nowUs: number)
   // The books omit future entries. One day of slack allows for time zones ahead of UTC.
   if (wallUs > nowUs + DAY_US) throw new UsageError(`--on ${on}: the date is in the future`);
   return { wallUs, reference };
-}
-
-/** Compares dates in UTC. */
-export function isSameDay(one: BankLine, other: BankLine): boolean {
-  return Math.floor(one.wallUs / DAY_US) === Math.floor(other.wallUs / DAY_US);
 }
 
 export function checkLength(option: string, text: string): void {

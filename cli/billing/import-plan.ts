@@ -10,16 +10,18 @@ import { isAccountClosure, subscriptionAt } from '../../core/economy/ledger/reco
 import { append } from '../../core/kernel/lists.ts';
 import type { Peer } from '../../core/kernel/peers.ts';
 import type { LedgerReport } from '../../live/client/ledger-client.ts';
+import {
+  IMPORT_REFERENCE,
+  isImported,
+  isNear,
+  MANUAL_AFTER_US,
+} from '../../live/client/repeated-payments.ts';
 import { DAY_US } from '../../formats/csv/timestamps.ts';
 import { labelOf, type NamedAccounts } from './account-names.ts';
 import type { BankPayment, BankTransfer, OtherRow, Statement } from './bank-statement.ts';
 import { entryId } from './ledger-format.ts';
 import { isCertain, type Match, type PayerMatcher } from './payer-matching.ts';
 
-const REFERENCE = 'bank import';
-/** A manual entry is dated when it is typed, which may be weeks after the bank's date. */
-const MANUAL_BEFORE_US = 7 * DAY_US;
-const MANUAL_AFTER_US = 45 * DAY_US;
 /** How long before its account opened a payment can plausibly arrive. */
 const ADVANCE_US = 90 * DAY_US;
 
@@ -52,15 +54,6 @@ export interface PlannedPayment extends BankPayment, Match {
 }
 
 export type PlannedRow = PlannedPayment | OtherRow | (OtherRow & BankTransfer);
-
-export function isImported({ reference }: Terms): boolean {
-  return new RegExp(`^${REFERENCE} \\d+$`).test(reference);
-}
-
-/** Returns true if a manual entry of the same account and amount may be the payment that the bank dated `bankUs`. */
-export function isNear(manualUs: number, bankUs: number): boolean {
-  return manualUs >= bankUs - MANUAL_BEFORE_US && manualUs <= bankUs + MANUAL_AFTER_US;
-}
 
 export function formatDay(wallUs: number): string {
   return new Date(wallUs / 1_000).toISOString().slice(0, 10);
@@ -165,7 +158,7 @@ function decidePayments(
   const taken = new Map<string, Terms[]>();
   const nextTerms = ({ wallUs, micros }: BankPayment, subscriber: Peer): Terms => {
     const count = taken.get(groupOf({ subscriber, wallUs, micros }))?.length ?? 0;
-    return { subscriber, wallUs, micros, reference: `${REFERENCE} ${count + 1}` };
+    return { subscriber, wallUs, micros, reference: `${IMPORT_REFERENCE} ${count + 1}` };
   };
   // The rows that are entered most readily claim the stored payments first, so a repeated command enters nothing.
   const rankOf = (row: PlannedPayment): number => {

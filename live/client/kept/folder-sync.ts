@@ -10,7 +10,7 @@ import { CallFailed } from '../caller.ts';
 import type { DecisionLog } from '../decision-log.ts';
 import { readLedgerDocument } from '../ledger-client.ts';
 import { readKeptState, updateKeptState, type KeptState } from './completeness.ts';
-import { findClearedMemos, keptLedgerOf, namedEntryOf } from './kept-ledger.ts';
+import { findClearedMemos, findRepeats, keptLedgerOf, namedEntryOf } from './kept-ledger.ts';
 import type { KeptLines } from './kept-lines.ts';
 import { documentsOfLog, keepLog, logFileOf, readKeptLog } from './kept-log.ts';
 import { KeptTrust } from './kept-trust.ts';
@@ -111,7 +111,19 @@ export class FolderSync {
     const lacking = difference.groups.length === 0 ? [] : this.merge(difference, added);
     if (this.state.completeAfterWallUs === null && (rollback?.state ?? 'open') === 'open')
       this.updateState({ completeAfterWallUs: rollback?.wallUs ?? 0 });
-    return lacking;
+    return rollback === null || lacking.length === 0 ? lacking : this.dropRepeated(lacking, added);
+  }
+
+  /** Drops the lost entries that another operator has entered again, and returns the others. */
+  private dropRepeated(lacking: readonly LedgerDocument[], added: readonly NamedEntry[]): LedgerDocument[] {
+    const repeats = findRepeats(this.ids, lacking, this.parse(added.map(({ name, entry }) => [name, entry])));
+    const nameOf = (document: LedgerDocument): string => namedEntryOf(this.ids, document).name;
+    this.write(() => this.ledger.drop(new Set([...repeats.keys()].map(nameOf))));
+    for (const [lost, repeat] of repeats)
+      this.operator.warn(
+        `the lost entry ${nameOf(lost).slice(0, 8)} is not resubmitted, because it was entered again as ${nameOf(repeat).slice(0, 8)}. If these were two bank transfers, enter the other with a different --reference`,
+      );
+    return lacking.filter((one) => !repeats.has(one));
   }
 
   /** Memos with names do not count, because the folder drops them once they are cleared. */
