@@ -50,7 +50,7 @@ export function printItem(view: BoardView, { kind, code, terms, signers }: Agend
     ...terms.admissions.flatMap((admission) => describeAdmission(view, admission)),
     ...(terms.admissions.length > 0 ? [`valid until ${dateOf(terms.untilWallUs)}`] : []),
     ...describeRecord(board, terms),
-    ...terms.peerings.flatMap((peering) => describePeering(peering, board.genesis)),
+    ...listUnended(board, terms).flatMap((peering) => describePeering(peering, board.genesis)),
     ...new Set(terms.revocations.map((hash) => describeRevocation(board, hash))),
     `${signers.length} of ${board.authority.threshold} signatures${signed === '' ? '' : ` (${signed})`}`,
     ...(signers.length === 0 ? [] : [`signatures are due by ${dateOf(terms.fromWallUs + PENDING_US)}`]),
@@ -65,7 +65,7 @@ export function printItem(view: BoardView, { kind, code, terms, signers }: Agend
 
 function printRenewalNotes(view: BoardView, terms: BatchTerms): void {
   const { board } = view;
-  for (const { left, right } of terms.peerings)
+  for (const { left, right } of listUnended(board, terms))
     printLine(
       `The operators of ${escapeControls((left.genesis === board.genesis ? right : left).cluster)} must sign the peering too.`,
     );
@@ -204,5 +204,12 @@ function describeRevocation(board: Board, hash: string): string {
   const relation = relationsOf(board).find(({ ownOffers, partner }) =>
     [...ownOffers, ...partner.offers].some(({ terms }) => peeringHash(board.ids, terms) === hash),
   );
+  if (relation?.ownRevocations.some(({ peering }) => peering === hash))
+    return `an earlier peering with ${relation.name} stays ended`;
   return `the peering with ${relation?.name ?? `the hash ${fingerprintOf(hash)}`} ends`;
+}
+
+/** A renewal repeats an ended peering together with its end. */
+function listUnended({ ids }: Board, { peerings, revocations }: BatchTerms): BatchTerms['peerings'] {
+  return peerings.filter((one) => !revocations.includes(peeringHash(ids, one)));
 }

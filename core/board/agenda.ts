@@ -194,13 +194,24 @@ export class Agenda {
     return this.draft({ peerings: [dated(terms, relation, this.board.wallUs, forUs)] });
   }
 
-  /** Drafts the revocation of the peering with a cluster, and of every later peering offer by either side. */
-  draftEnding({ peering, revocation, ownOffers, partner, open, name }: Relation): BatchTerms {
+  /**
+   * Drafts the revocation of the peering with a cluster, and of every later peering offer by either side. It covers earlier
+   * versions too, because one of them returns if a restore loses the later ones.
+   */
+  draftEnding({ peering, revocation, ownOffers, ownRevocations, partner, open, name }: Relation): BatchTerms {
     if ((peering === null || revocation !== null) && open === null)
       throw new ClusterError(`there is no peering with ${name}, and no offer of one`);
-    const hashes = [...ownOffers, ...partner.offers]
-      .filter(({ terms }) => terms.version >= (peering?.version ?? 0))
-      .map(({ terms }) => peeringHash(this.board.ids, terms));
+    const { ids, wallUs } = this.board;
+    const mayReturn = (terms: PeeringTerms): boolean =>
+      terms.untilWallUs > wallUs && ownRevocations.every((one) => one.peering !== peeringHash(ids, terms));
+    const offers = [...ownOffers, ...partner.offers].map(({ terms }) => terms);
+    const hashes = [
+      ...offers.filter(({ version }) => version >= (peering?.version ?? 0)),
+      ...ownOffers
+        .map(({ terms }) => terms)
+        .filter(mayReturn)
+        .reverse(),
+    ].map((terms) => peeringHash(ids, terms));
     return this.draft({ revocations: [...new Set(hashes)].slice(0, MAX_PEERINGS) });
   }
 

@@ -110,9 +110,11 @@ export function onCross(step: Step, bridge: Bridge, envelope: Envelope<typeof CR
   const { origin, originBoot, n, from } = envelope;
   // A duplicate of an open request does not count against the limits.
   const isNew = !(isFromOutside ? bridge.inward : bridge.outward).searches.holds(origin, originBoot, n);
-  const draining = drainReasonOf(node);
-  if (isNew && draining !== null) {
-    replyOutcome(step, envelope, refusal(NOT_READY, draining, []));
+  // A rollback may have revived a peering that the operators have ended (R6.1-14).
+  const isClosed = isFromOutside && node.config.isClosed === true;
+  const unready = drainReasonOf(node) ?? (isClosed ? because('partner-closed') : null);
+  if (isNew && unready !== null) {
+    replyOutcome(step, envelope, refusal(NOT_READY, unready, []));
     return;
   }
   const claim = { origin, priority };

@@ -20,7 +20,7 @@
  *   A backdated notice gains nothing, because pod hosts time it from the moment at which they store it.
  * - Demotions of nodes and the ends of peerings also apply at once, and while the cluster is closed they may come from
  *   any term since the surviving records. At worst, a removed operator takes a right away that the others can give again,
- *   or replaces its own revocation of a node with a lesser demotion. Promotions and peering offers wait for the opening.
+ *   or replaces its own revocation of a node with a lesser demotion. Promotions and peering offers are held like entries.
  * - Nothing is repeated, because the ledger is a set of hashes.
  * - Nothing is revived. The key folder of whoever signed a reversal has it, and reversals apply first. While a waived
  *   operator has not resubmitted, earlier unlocks, unblocks, notices and erasure orders are refused.

@@ -13,7 +13,7 @@ import { kindOf } from '../schema/kinds.ts';
 import { CONTROL } from '../schema/message-classes.ts';
 import { MAX_SUBJECTS, vouchShape, type Vouch } from '../schema/standing-documents.ts';
 import { ownTrust, TRUST_LEVELS } from '../trust/attestation.ts';
-import { isOperatorInOffice } from '../trust/authority.ts';
+import { isAdmin, isOperatorInOffice } from '../trust/authority.ts';
 import { isPermitted } from '../trust/permissions.ts';
 import { hashVouch } from '../trust/standing-hashes.ts';
 import { DEMOTED_BRIDGES, onBridgeReport, reportBridges } from './bridge-reports.ts';
@@ -188,8 +188,10 @@ export const rulings: Feature<Rulings, RulingsRecord> = {
 };
 
 function onRule(step: RulingsStep, ruling: Ruling, envelope: Envelope): void {
-  // Only the issuer or an operator may submit a ruling, so that a stranger cannot cause disk writes by replaying one.
-  const isOwn = envelope.from === ruling.issuer || isOperatorInOffice(step.node.config, envelope.from);
+  // A stranger must not cause disk writes by replaying a ruling.
+  const { config } = step.node;
+  const { from } = envelope;
+  const isOwn = from === ruling.issuer || isOperatorInOffice(config, from) || isAdmin(config, from);
   const error = isOwn ? (findMergeError(step, ruling) ?? findBusyError(step)) : because('signer-only');
   if (error !== null) return step.reply(envelope, TRUST_RESULT, { fault: error });
   const n = storeRuling(step, ruling);

@@ -13,12 +13,12 @@ export function nameOfTrustDocument(ids: LiveIds, { ruling, batch }: TrustDocume
   return ruling === null ? batchHash(batch!.terms, ids) : hashRuling(ids, ruling);
 }
 
-/** Returns true for a complete batch that concerns only peerings. */
+/** Returns true for a complete batch that offers or ends peerings. A renewal may do both. */
 export function isKeptBatch({ terms, isComplete }: Batch): boolean {
-  return isComplete && terms.admissions.length === 0 && terms.record === null;
+  return isComplete && terms.peerings.length + terms.revocations.length > 0;
 }
 
-/** Returns true for a document that takes rights away, which a closed cluster accepts. */
+/** Returns true for a document that takes rights away, which a closed cluster applies at once. */
 export function takesRights({ ruling, batch }: TrustDocument): boolean {
   return ruling === null ? isEnding(batch!.terms) : isDemotion(ruling);
 }

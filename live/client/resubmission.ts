@@ -2,7 +2,7 @@
  * The calls by which an operator resubmits what a cluster has lost (R6.1-14). Make them at one node, in this order:
  * `resubmitDecisions`, `resubmitTrust`, `checkResubmission`, `resubmitEntries` and, if the node awaits it, `stateResubmitted`.
  */
-import { batchShape, jsonOf } from '../../core/board/shapes.ts';
+import { jsonOf } from '../../core/board/shapes.ts';
 import { LEDGER_SUBMITTED } from '../../core/economy/ledger.ts';
 import type { LedgerDocument } from '../../core/economy/ledger/documents.ts';
 import { MAX_PER_MESSAGE } from '../../core/economy/ledger/state.ts';
@@ -14,11 +14,10 @@ import {
   RESUBMISSION_NOTED,
   RESUBMITTED,
 } from '../../core/rollback/messages.ts';
-import { RULE, TRUST_RESULT } from '../../core/rulings/rulings.ts';
 import { codeOf, type Reason } from '../../core/wording/reason.ts';
 import { CallFailed, callSigned, outcomeOf, rejection, type Caller } from './caller.ts';
 import type { ResubmissionCheck } from '../base/resubmission-json.ts';
-import type { TrustDocument } from '../base/trust-documents.ts';
+import { trustDocumentShape, type TrustDocument } from '../base/trust-documents.ts';
 
 const ANSWER_MS = 30_000;
 const BUSY_MS = 100;
@@ -55,10 +54,9 @@ export async function resubmitEntries(caller: Caller, entries: readonly LedgerDo
   return faults;
 }
 
-/** Returns the error, or '' if the node has stored the ruling or batch. */
-export async function resubmitTrust(caller: Caller, { ruling, batch }: TrustDocument): Promise<Reason> {
-  if (ruling !== null) return (await caller.ask(RULE, { ruling }, TRUST_RESULT)).fault;
-  const body = { batch: jsonOf(batchShape, batch!, caller.ids) };
+/** Returns the error, or '' if the node has applied the ruling or batch, or holds it until the cluster opens. */
+export async function resubmitTrust(caller: Caller, document: TrustDocument): Promise<Reason> {
+  const body = jsonOf(trustDocumentShape, document, caller.ids) as object;
   return (await post<{ fault: Reason }>(caller, '/v1/cluster/kept', body)).fault;
 }
 

@@ -18,7 +18,8 @@ import { handOver, type Departure } from './departure.ts';
 import type { Issued } from './invitations.ts';
 import { PartnerExchange } from './partner-exchange.ts';
 import { ClusterError } from '../../core/board/shapes.ts';
-import { readState, writeState, type ClusterState } from './state-file.ts';
+import { readState, writeState, type ClusterState, type HeldTrust } from './state-file.ts';
+import { releaseTrust } from './resubmitted-trust.ts';
 import {
   supplyKeyOf,
   departedOf,
@@ -58,6 +59,7 @@ export class BoardReplica {
   readonly pick: (count: number) => number = randomInt;
   invitations: Issued[];
   hasLeft: boolean;
+  held: readonly HeldTrust[];
   /** Why the latest attempt to join failed, or null. */
   joinFault: Reason | null = null;
   /** The seeds for joining. They are needed because all the members that a returning node remembers may be gone. */
@@ -91,6 +93,7 @@ export class BoardReplica {
     this.storedRevision = this.board.revision;
     this.invitations = state.invitations;
     this.hasLeft = state.hasLeft;
+    this.held = state.held ?? [];
     this.sponsors = [...live.driver.node.given.seeds];
     this.partners = new PartnerExchange(live, this.board, console);
     this.sync = new Sync(this);
@@ -126,7 +129,8 @@ export class BoardReplica {
   /** Writes the board and the invitations to disk. A request that changes them is answered only after this. */
   store(): void {
     const { board, invitations, hasLeft, live } = this;
-    writeState(live.folder, { board: board.contents, invitations, hasLeft }, live.ids);
+    const held = this.held.length === 0 ? null : [...this.held];
+    writeState(live.folder, { board: board.contents, invitations, hasLeft, held }, live.ids);
     this.storedRevision = board.revision;
   }
 
@@ -200,6 +204,10 @@ export class BoardReplica {
 
   private tick(): void {
     try {
+      if (this.held.length > 0 && this.live.driver.node.config.isClosed !== true)
+        releaseTrust(this).catch((error: Error) =>
+          this.log.error({ reason: error.message }, 'cannot apply the resubmitted rulings and peerings'),
+        );
       this.applyChanges();
       this.followWish();
       submitCouncilCharter(this);

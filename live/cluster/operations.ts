@@ -21,9 +21,7 @@ import {
   MAX_BATCHES,
 } from '../../core/board/shapes.ts';
 import { validCertificateOf, hasAddress, memberCardsOf } from '../../core/board/supply.ts';
-import { isEnding } from '../../core/board/batches.ts';
-import { findClosure } from '../../core/rollback/gate.ts';
-import { explain, type Reason } from '../../core/wording/reason.ts';
+import { explain } from '../../core/wording/reason.ts';
 import { fetchBootNumber, listDraftStates, receiveDraft } from './drafts.ts';
 import { rulingShape } from '../../core/rulings/ruling.ts';
 import { listDeadlines } from './deadlines.ts';
@@ -80,18 +78,6 @@ export async function submit(replica: BoardReplica, body: Fields): Promise<objec
   for (const draft of drafts) errors.push(await receiveDraft(replica, draft));
   replica.store();
   return { ...view(replica), faults: errors.flatMap((one) => one ?? []).map(explain), boots };
-}
-
-/** For an operator: stores a batch from its key folder, and passes it on while the members are still closed (R6.1-14). */
-export async function resubmit(replica: BoardReplica, body: Fields): Promise<{ fault: Reason }> {
-  const { live, board } = replica;
-  const batch = fromJson(batchShape, body['batch'], live.ids, 'batch');
-  const closure = isEnding(batch.terms) ? null : findClosure(live.driver.node);
-  const fault = closure ?? board.mergeBatch(batch);
-  if (fault !== null) return { fault };
-  replica.store();
-  await replica.sync.withAllMembers();
-  return { fault: '' };
 }
 
 /** For an operator or the node's owner: issues an invitation with this node as the sponsor. */

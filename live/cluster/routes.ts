@@ -1,11 +1,14 @@
 /** Mounts the cluster operations on the node's HTTP listeners and on its admin socket. */
 import type { Express, Request, RequestHandler } from 'express';
-import { fieldsOf, JsonError } from '../base/json-shape.ts';
+import { fieldsOf, fromJson, JsonError } from '../base/json-shape.ts';
+import { trustDocumentShape } from '../base/trust-documents.ts';
+import { callerOf } from '../http/access/guard.ts';
 import { sendError } from '../http/base/http-replies.ts';
 import { jsonReader } from '../http/base/json-body.ts';
 import { peerIdOf } from '../net/peer-tls.ts';
 import type { LiveNode } from '../node/live-node.ts';
 import * as operations from './operations.ts';
+import { resubmitTrust } from './resubmitted-trust.ts';
 import { receiveRevocations, relayRevocations } from './revocation-routes.ts';
 import { clusterOf, type BoardReplica } from './board-replica.ts';
 import { ClusterError, MAX_BOARD_BYTES } from '../../core/board/shapes.ts';
@@ -39,7 +42,14 @@ export function routeCluster(app: Express, live: LiveNode): void {
     };
   app.get('/v1/cluster', handle(operations.view));
   app.post('/v1/cluster', readLarge, handle(operations.submit));
-  app.post('/v1/cluster/kept', readReport, handle(operations.resubmit));
+  app.post('/v1/cluster/kept', readReport, (request, response, next) =>
+    handle(async (replica, body) => {
+      const document = fromJson(trustDocumentShape, body, live.ids, 'the body');
+      if ((document.ruling === null) === (document.batch === null))
+        throw new JsonError('the body: either a ruling or a batch is expected');
+      return { fault: await resubmitTrust(replica, callerOf(request)!.peer, document) };
+    })(request, response, next),
+  );
   app.post('/v1/cluster/invitations', readSmall, handle(operations.invite));
   app.post('/v1/cluster/partners', readSmall, handle(operations.introduce));
   app.post('/v1/cluster/partners/revocations', readReport, handle(relayRevocations));

@@ -2,22 +2,37 @@
 import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Ids } from '../../core/kernel/peers.ts';
-import { flag, list, record, type Of } from '../../core/kernel/shape.ts';
+import {
+  flag,
+  list,
+  peer,
+  record,
+  trailingField,
+  type Of,
+  type WithOptional,
+} from '../../core/kernel/shape.ts';
+import { MAX_OPERATORS } from '../../core/schema/admission-documents.ts';
+import { trustDocumentShape } from '../base/trust-documents.ts';
 import { fieldsOf, fromJson, JsonError, parseJson } from '../base/json-shape.ts';
 import { writeWithSpare } from '../devices/spare-files.ts';
 import { issuedInvitationShape, MAX_INVITATIONS } from './invitations.ts';
-import { boardShape, jsonOf } from '../../core/board/shapes.ts';
+import { boardShape, jsonOf, MAX_BATCHES } from '../../core/board/shapes.ts';
 
 const CLUSTER_FILE = 'cluster.json';
 const FORMAT = 1;
+
+const heldShape = record({ sender: peer, document: trustDocumentShape });
+export type HeldTrust = Of<typeof heldShape>;
 
 const stateShape = record({
   board: boardShape,
   invitations: list(issuedInvitationShape, MAX_INVITATIONS),
   /** True from `node leave` until the next `node join`. */
   hasLeft: flag,
+  /** What operators have resubmitted to a closed node (resubmitted-trust.ts). */
+  held: trailingField(list(heldShape, MAX_OPERATORS * MAX_BATCHES)),
 });
-export type ClusterState = Of<typeof stateShape>;
+export type ClusterState = WithOptional<Of<typeof stateShape>, 'held'>;
 
 /** Returns null for a node that has no such file. Throws JsonError if the file is damaged. */
 export function readState(folder: string, ids: Ids): ClusterState | null {
@@ -30,6 +45,6 @@ export function readState(folder: string, ids: Ids): ClusterState | null {
 }
 
 export function writeState(folder: string, state: ClusterState, ids: Ids): void {
-  const text = `${JSON.stringify({ format: FORMAT, ...(jsonOf(stateShape, state, ids) as object) })}\n`;
+  const text = `${JSON.stringify({ format: FORMAT, ...(jsonOf(stateShape, { held: null, ...state }, ids) as object) })}\n`;
   writeWithSpare(folder, CLUSTER_FILE, text);
 }

@@ -94,7 +94,7 @@ export const POLICY_ROUTES: Groups = {
       'Returns the [board](../internals/cluster-board.md), with the decision log that verifies it.',
     'GET /v1/cluster/kept':
       "Compares checksums of an operator's key folder with the node, and returns the documents that the folder should keep.",
-    'POST /v1/cluster/kept': 'Resubmits the offer or the end of a peering from a key folder.',
+    'POST /v1/cluster/kept': 'Resubmits a ruling, or the offer or end of a peering, from a key folder.',
     'POST /v1/cluster': 'Adds signed admissions, renewals, peerings and drafts to the board.',
     'POST /v1/cluster/invitations': 'Issues an invitation for a node to join, or for a cluster to peer.',
     'POST /v1/cluster/partners': 'Makes this bridge contact the cluster that issued a peering invitation.',

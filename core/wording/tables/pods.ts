@@ -155,6 +155,7 @@ export const PODS = {
   'key-majority-reset': 'an operator reset the majority of key hosts: earlier API keys are void',
   'restore-incomplete':
     'this node may have lost records, and waits for another node that has them; retry later, or use another gateway',
+  'partner-closed': 'the peered cluster is recovering lost records; retry later',
   'cluster-closed':
     'the cluster has lost records, and is closed until its operators have resubmitted theirs; each operator runs `watershed ledger accounts`',
   'cluster-reopened': (missing: number) =>

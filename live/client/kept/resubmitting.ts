@@ -68,17 +68,11 @@ class Resubmission {
     const difference = await this.compare();
     const hasDecisions = sync.hasSameLog(difference) || (await this.exchangeLogs());
     const lacking = sync.keepEntries(difference);
-    const trust = sync.trust.merge(difference.trust);
     const { rollback } = difference;
-    await this.sendTrust(trust.filter(takesRights), rollback?.wallUs);
+    await this.sendTrust(sync.trust.merge(difference.trust), rollback?.wallUs);
     const hasWork = lacking.length > 0 || difference.isAwaited;
     const wasLast = hasWork && (await this.resubmit(lacking, hasDecisions));
-    if (wasLast || (rollback?.state ?? 'open') === 'open')
-      await this.sendTrust(
-        trust.filter((one) => !takesRights(one)),
-        rollback?.wallUs,
-      );
-    else
+    if (!wasLast && (rollback?.state ?? 'open') !== 'open')
       sync.operator.warn(
         'the cluster is closed, and its balances lack the resubmitted entries until it opens',
       );
@@ -87,10 +81,14 @@ class Resubmission {
   private async sendTrust(documents: readonly TrustDocument[], rollbackWallUs = 0): Promise<void> {
     const { caller, sync } = this;
     const refusals: Refusal[] = [];
+    let accepted = 0;
     for (const document of documents) {
       this.hasBegun = true;
       const reason = await resubmitTrust(caller, document);
-      if (reason === '') continue;
+      if (reason === '') {
+        accepted++;
+        continue;
+      }
       if (TRANSIENT.includes(codeOf(reason) ?? '')) throw rejection(caller.card.name, reason);
       const name = nameOfTrustDocument(sync.ids, document);
       const { ruling, batch } = document;
@@ -100,6 +98,8 @@ class Resubmission {
       else if (isLost) refusals.push({ name, what: describeTrust(sync.ids, document), reason });
     }
     this.reportRefusals(refusals);
+    if (accepted > 0 && rollbackWallUs > 0)
+      sync.operator.note(`resubmitted ${counted(accepted, 'change', 'changes')} of trust levels or peerings`);
   }
 
   /** Returns true if the cluster has waited only for this operator. */

@@ -1,12 +1,33 @@
 import { expect } from 'chai';
 import fc from 'fast-check';
 import { RULE } from '../../../core/rulings/rulings.ts';
+import { ANSWER } from '../../../core/schema/kinds.ts';
 import { COMMUNITY, EXPERIMENTAL, VERIFIED } from '../../../core/trust/attestation.ts';
 import { itProperty } from '../../support/property.ts';
+import { FEDERATION, Rig, SECOND_US } from '../../support/rig.ts';
 import { change } from '../governance/assembly.ts';
 import { LosingAssembly } from '../governance/log/lost-validators.ts';
 import { send, signRuling } from '../rulings/attestors.ts';
 import { backUp, resubmit, stateOf } from './restores.ts';
+
+describe('a restored cluster with a peering', () => {
+  it('R6.1-14: serves its partner only once it is open, because the peering may have ended', () => {
+    const rig = new Rig(FEDERATION).start();
+    const isAnswered = (n: number): boolean => {
+      rig.ask('ann', 'front', n, { model: 'b' });
+      rig.advance(5 * SECOND_US);
+      return rig.mail.some((one) => one.kind === ANSWER && one.n === n);
+    };
+    expect(isAnswered(1)).to.equal(true);
+    backUp(rig, ['brazil-front', 'brazil-compute'])();
+    rig.advance(20 * SECOND_US);
+    expect(stateOf(rig, 'brazil-front')).to.equal('closed');
+    expect(isAnswered(2)).to.equal(false);
+    for (const i of rig.node('brazil-front').config.genesis.operators.keys())
+      resubmit(rig, 'brazil-front', `operator ${i + 1} of brazil`);
+    expect(isAnswered(3)).to.equal(true);
+  });
+});
 
 describe('rulings after a rollback', () => {
   itProperty(

@@ -1,0 +1,59 @@
+/**
+ * Applies the rulings and peering batches that operators resubmit (R6.1-14). A closed node holds those that give rights, as
+ * it holds ledger entries, and applies them at the opening if their sender is still in office.
+ */
+import { MAX_BATCHES } from '../../core/board/shapes.ts';
+import { batchHash } from '../../core/board/batches.ts';
+import type { Peer } from '../../core/kernel/peers.ts';
+import { RULE, TRUST_RESULT } from '../../core/rulings/rulings.ts';
+import { isOperatorInOffice } from '../../core/trust/authority.ts';
+import { because, explain, type Reason } from '../../core/wording/reason.ts';
+import { nameOfTrustDocument, takesRights, type TrustDocument } from '../base/trust-documents.ts';
+import type { BoardReplica } from './board-replica.ts';
+
+/** Returns the error, or '' if the node has applied the document or holds it. */
+export async function resubmitTrust(
+  replica: BoardReplica,
+  sender: Peer,
+  document: TrustDocument,
+): Promise<Reason> {
+  const { ids, driver } = replica.live;
+  if (driver.node.config.isClosed !== true || takesRights(document)) return applyTrust(replica, document);
+  const name = nameOfTrustDocument(ids, document);
+  const own = replica.held.filter((one) => one.sender === sender);
+  if (own.some((one) => nameOfTrustDocument(ids, one.document) === name)) return '';
+  if (own.length >= MAX_BATCHES) return because('board-full');
+  replica.held = [...replica.held, { sender, document }];
+  replica.store();
+  return '';
+}
+
+/** Call this once the node is open. If it stops meanwhile, the operators' next commands bring the rest. */
+export async function releaseTrust(replica: BoardReplica): Promise<void> {
+  const { held, live, log } = replica;
+  replica.held = [];
+  replica.store();
+  for (const { sender, document } of held) {
+    if (!isOperatorInOffice(live.driver.node.config, sender)) continue;
+    const error = await applyTrust(replica, document);
+    if (error !== '') log.info({ reason: explain(error) }, 'a resubmitted ruling or peering does not apply');
+  }
+}
+
+async function applyTrust(replica: BoardReplica, { ruling, batch }: TrustDocument): Promise<Reason> {
+  const { board, live } = replica;
+  if (ruling !== null) {
+    const reply = await replica.console.order(RULE, { ruling });
+    return reply?.kind === TRUST_RESULT ? reply.body.fault : because('waiting-for-disk');
+  }
+  const error = board.mergeBatch(batch!);
+  // A batch of an earlier term counts if enough of its signers are still in office.
+  if (error !== null)
+    board.merge({ cards: [], batches: [batch!], partners: [], drafts: null }, live.driver.node.self);
+  if (error !== null && board.batches.get(batchHash(batch!.terms, live.ids))?.isComplete !== true)
+    return error;
+  replica.store();
+  // The other members accept an earlier term's ending only while they are closed.
+  await replica.sync.withAllMembers();
+  return '';
+}
