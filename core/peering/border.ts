@@ -41,6 +41,7 @@ import {
   onSessionsAlarm,
   startSessions,
   broadcastExports,
+  forgetExports,
   sendPeering,
   sendRoute,
   type Border,
@@ -65,6 +66,7 @@ export function replaceAgreements(step: Step, border: Border, partners: readonly
   const { node, now } = step;
   const { agreements, directory } = border;
   listOwnCluster(node, directory, agreements.own, now);
+  const before = new Map(agreements.held);
   agreements.held.clear();
   for (const record of partners) {
     const key = genesisHash(node.pure, record.genesis);
@@ -74,6 +76,7 @@ export function replaceAgreements(step: Step, border: Border, partners: readonly
     if (agreed === undefined) continue;
     const { peering, revocation } = agreed;
     agreements.held.set(key, { peering, revocation, hash: peeringHash(node.pure, peering), isProven: true });
+    if (before.get(key)?.hash !== agreements.held.get(key)!.hash) forgetExports(border, key);
     directory.entries.set(key, { record, source: node.self, hops: 1, heardUs: now.monoUs, ageUs: 0 });
     for (const { peer, address } of record.bridges) sendRoute(step, peer, address);
   }
@@ -120,6 +123,7 @@ export function onPeering(step: Step, border: Border, envelope: Envelope<typeof 
   if (record === null) countRefusal(node, REFUSAL_MISPLACED);
   else if (mergePeering(node, agreements, body, record.genesis)) {
     const agreement = agreements.held.get(key!)!;
+    forgetExports(border, key!);
     // Notify the local bridges and the existing sessions. Other bridges get the peering when their session opens.
     const recipients = [...(recordOf(directory, agreements.own)?.bridges ?? []), ...sessionsOf(border, key!)];
     for (const { peer } of recipients)

@@ -215,6 +215,15 @@ export function onExports(
   session.models = models.filter((model) => doesExport(side, model));
 }
 
+/** Call this when the terms with a cluster change. Its exports were filtered by the old terms, so it must send them again. */
+export function forgetExports({ sessions, agreements }: Border, genesis: string): void {
+  const side = otherSideOf(agreements.held.get(genesis)!.peering, agreements.own)!;
+  for (const session of sessions.sessions.filter((one) => one.genesis === genesis)) {
+    session.exportsVersion = 0;
+    session.models = session.models.filter((model) => doesExport(side, model));
+  }
+}
+
 /** Returns the session with a bridge that has confirmed its cluster by a heartbeat, or null. */
 export function sessionWith({ sessions }: Sessions, peer: Peer): SessionState | null {
   return sessions.find((session) => session.peer === peer && session.lastHeardUs > 0) ?? null;

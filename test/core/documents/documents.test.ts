@@ -102,6 +102,29 @@ describe('documents that an owner supplies at run time', () => {
     expect(isServedAbroad(rig)).to.equal(false);
   });
 
+  it('R5.2-4: new terms bring a new export, also if the importer learns of them last', () => {
+    const rig = new Rig(UNPEERED).start();
+    const later = peeringFor(rig.cast, UNPEERED, 'france', 'brazil', { version: 2 });
+    const withoutExports = (side: typeof later.left) => ({ ...side, exports: [] });
+    const first = {
+      ...later,
+      version: 1,
+      left: withoutExports(later.left),
+      right: withoutExports(later.right),
+    };
+    for (const peering of [first, later]) {
+      for (const [name, other] of [
+        ['brazil-front', 'france'],
+        ['front', 'brazil'],
+      ]) {
+        const partners = [recordFor(rig.cast, UNPEERED, other)];
+        supply(rig, name, { peerings: [{ peering, revocation: null }] }, { partners });
+        rig.advance(5 * SECOND_US);
+      }
+      expect(isServedAbroad(rig)).to.equal(peering === later);
+    }
+  });
+
   it('make the node ignore gossiped peerings, even after a restart', () => {
     const rig = new Rig().start();
     expect(isServedAbroad(rig)).to.equal(true);
