@@ -11,6 +11,7 @@ import type { GovernanceDocument } from '../governance/documents/documents.ts';
 import { GOVERNANCE_SUBMIT, GOVERNANCE_SUBMITTED } from '../governance/governance.ts';
 import type { Envelope } from '../kernel/envelope.ts';
 import { SECOND_US } from '../kernel/time.ts';
+import { sessionWith } from '../peering/sessions.ts';
 import { isDemotion } from '../rulings/ruling.ts';
 import { RULE } from '../rulings/rulings.ts';
 import * as kinds from '../schema/kinds.ts';
@@ -67,9 +68,10 @@ function isOperatorsOrder(node: Node, { kind, from, body }: Envelope): boolean {
   if (kind === POD_ERASE) return true;
   // Like a lock, a demotion takes rights away. A revocation also silences a stolen host that keeps closing the cluster.
   if (kind === RULE && isDemotion(body.ruling)) return false;
-  // Members pass on documents of these kinds that another node has accepted.
+  // Members and peered bridges pass on documents of these kinds that another node has accepted.
   const isSigned = kind === RULE || kind === REMITTANCE || kind === kinds.MODEL_NEWS;
-  return isSigned && (node.membership?.table.find(from) ?? -1) < 0;
+  const isFromPartner = node.bridge !== null && sessionWith(node.bridge.sessions, from) !== null;
+  return isSigned && !isFromPartner && (node.membership?.table.find(from) ?? -1) < 0;
 }
 
 function isRefusedUse(node: Node, envelope: Envelope): boolean {

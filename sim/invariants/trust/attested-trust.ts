@@ -74,7 +74,11 @@ export function ownLevelOf(world: World, machine: Machine): number {
     if ((needsAudit || mayHaveRisen(world, machine)) && world.operators.isVerifiedAt(machine, machine))
       return VERIFIED;
     if (!isAttested(world, machine)) return 1;
-    return Math.min(trustOf(world, machine.peer), ceiling, needsAudit ? COMMUNITY : VERIFIED);
+    // A renewal can tell a node of its demotion before the ruling does.
+    const { attestations, ruled } = machine.node.config;
+    const granted = ruled?.get(machine.node.self)?.grant?.level ?? 1;
+    const attested = Math.max(granted, ...attestations.map(({ level }) => level));
+    return Math.min(trustOf(world, machine.peer), attested, ceiling, needsAudit ? COMMUNITY : VERIFIED);
   }
   return Math.min(Math.max(1, machine.spec.claimedTrust), reportedLevel, ceiling);
 }

@@ -88,3 +88,61 @@ orders: [{ at: 40100ms, verify: { nodes: france/other, auditor: france/teller-1,
     expect(checker.invariants.find(({ name }) => name === 'audits-honoured')!.breaches).to.deep.equal([]);
   });
 });
+
+describe('checks in a cluster with a demotion or a restore', () => {
+  const breachesOf = (text: string, name: string) =>
+    simulate(
+      loadScenarioText(
+        `scenario: test\nregions: { eu: { label: Europe, latitude: 51, longitude: 4 } }\n${text}`,
+        'test.yaml',
+      ),
+    ).checker.invariants.find((one) => one.name === name)!.breaches;
+
+  it('accept that a node learns of its demotion from a renewal', () => {
+    const scenario = `
+seed: 1082099
+duration: 23s
+boards: true
+models:
+  town/small-v1: { memory: 4GB, reads: 16000, writes: 120 }
+demands:
+  chat: { gaps: [30%, 140%], contextTokens: [200, 1000], generatedTokens: [40, 200] }
+clusters:
+  north:
+    region: eu
+    operators: { term: 60min, renewBefore: 3590s }
+    nodes:
+      hub-b: { types: [gateway, pod-host], trust: verified, podStorage: 1GB }
+      hub-c: { types: [index, compute, pod-host], gpuMemory: 12GB, podStorage: 20MB }
+      odd-host: { types: [pod-host], podStorage: 10GB }
+users:
+  - in: north
+    people: 1
+    rate: 6/min
+    demand: chat
+    asks: [{ model: town/small-v1, minTrust: peer }]
+    until: 23s
+orders:
+  - { at: 20s, demote: { nodes: north/hub-b-1, to: peer } }
+faults:
+  - { at: 20s, for: 1s, cut: { between: [[north/odd-host-1, north/hub-c-1], north/hub-b-1] } }`;
+    expect(breachesOf(scenario, 'refusals-true')).to.deep.equal([]);
+  });
+
+  it('find that a restored node obeys a withdrawal which its partner passes on', () => {
+    const scenario = `
+duration: 12s
+models:
+  town/small-v1: { memory: 4GB, reads: 16000, writes: 400, size: 1.5MB }
+clusters:
+  north:
+    region: eu
+    nodes:
+      hub-a: { types: [index, bridge, compute, pod-host], gpuMemory: 24GB, models: [town/small-v1], podStorage: 20MB }
+  west: { region: eu, nodes: { hub-b: { types: [index, bridge, compute], gpuMemory: 24GB } } }
+peerings: [{ between: [north, west] }]
+orders: [{ at: 1s, recall: { model: town/small-v1, version: 1, after: 10s } }]
+faults: [{ at: 1s, for: 6s, restore: { nodes: north/hub-a-1, salvage: true } }]`;
+    expect(breachesOf(scenario, 'revoked-not-served')).to.deep.equal([]);
+  });
+});
