@@ -9,9 +9,10 @@ import { groupOf, groupSumsOf, sumOf, type KeptDifference, type NamedEntry } fro
 import { CallFailed } from '../caller.ts';
 import type { DecisionLog } from '../decision-log.ts';
 import { readLedgerDocument } from '../ledger-client.ts';
+import { describeBankEntry, isBankEntry } from '../repeated-payments.ts';
 import { readKeptState, updateKeptState, type KeptState } from './completeness.ts';
 import { findClearedMemos, findRepeats, keptLedgerOf, namedEntryOf } from './kept-ledger.ts';
-import type { KeptLines } from './kept-lines.ts';
+import { KeptLines } from './kept-lines.ts';
 import { documentsOfLog, keepLog, logFileOf, readKeptLog } from './kept-log.ts';
 import { KeptTrust } from './kept-trust.ts';
 
@@ -111,19 +112,26 @@ export class FolderSync {
     const lacking = difference.groups.length === 0 ? [] : this.merge(difference, added);
     if (this.state.completeAfterWallUs === null && (rollback?.state ?? 'open') === 'open')
       this.updateState({ completeAfterWallUs: rollback?.wallUs ?? 0 });
-    return rollback === null || lacking.length === 0 ? lacking : this.dropRepeated(lacking, added);
+    return rollback === null || lacking.length === 0 ? lacking : this.setRepeatedAside(lacking, added);
   }
 
-  /** Drops the lost entries that another operator has entered again, and returns the others. */
-  private dropRepeated(lacking: readonly LedgerDocument[], added: readonly NamedEntry[]): LedgerDocument[] {
-    const repeats = findRepeats(this.ids, lacking, this.parse(added.map(({ name, entry }) => [name, entry])));
-    const nameOf = (document: LedgerDocument): string => namedEntryOf(this.ids, document).name;
-    this.write(() => this.ledger.drop(new Set([...repeats.keys()].map(nameOf))));
+  /** Moves the lost entries that another operator has entered again to a file of their own. Returns the others. */
+  private setRepeatedAside(
+    lacking: readonly LedgerDocument[],
+    added: readonly NamedEntry[],
+  ): LedgerDocument[] {
+    const { ids, operator } = this;
+    const repeats = findRepeats(ids, lacking, this.parse(added.map(({ name, entry }) => [name, entry])));
+    const aside = [...repeats.keys()].map((one) => namedEntryOf(ids, one));
+    this.write(() => {
+      new KeptLines(operator.folder, this.genesis, 'repeated.jsonl').add(aside);
+      this.ledger.drop(new Set(aside.map(({ name }) => name)));
+    });
     for (const [lost, repeat] of repeats)
-      this.operator.warn(
-        `the lost entry ${nameOf(lost).slice(0, 8)} is not resubmitted, because it was entered again as ${nameOf(repeat).slice(0, 8)}. If these were two bank transfers, enter the other with a different --reference`,
+      operator.warn(
+        `not resubmitted: the ${describeBankEntry(ids, lost)}. The newer entry ${namedEntryOf(ids, repeat).name.slice(0, 8)} seems to repeat it. If these were two bank transfers, enter this one again with --on and a reference of its own`,
       );
-    return lacking.filter((one) => !repeats.has(one));
+    return lacking.filter((one) => !isBankEntry(one) || !repeats.has(one));
   }
 
   /** Memos with names do not count, because the folder drops them once they are cleared. */

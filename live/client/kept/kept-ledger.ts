@@ -44,12 +44,12 @@ export function findRepeats(
   ids: LiveIds,
   lost: readonly LedgerDocument[],
   added: readonly LedgerDocument[],
-): Map<LedgerDocument, LedgerDocument> {
+): Map<BankEntry, BankEntry> {
   const reversed = new Set(entriesOf([...lost, ...added], 'reversal').map(({ entry }) => entry));
   const inForce = (documents: readonly LedgerDocument[]): BankEntry[] =>
     documents.filter(isBankEntry).filter((one) => !reversed.has(nameOfDocument(ids, one)));
   const unpaired = inForce(added);
-  const repeats = new Map<LedgerDocument, LedgerDocument>();
+  const repeats = new Map<BankEntry, BankEntry>();
   for (const entry of inForce(lost)) {
     const place = unpaired.findIndex((later) => isRepeatOf(later, entry));
     if (place >= 0) repeats.set(entry, unpaired.splice(place, 1)[0]);

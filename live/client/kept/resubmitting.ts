@@ -69,7 +69,9 @@ class Resubmission {
     const hasDecisions = sync.hasSameLog(difference) || (await this.exchangeLogs());
     const lacking = sync.keepEntries(difference);
     const { rollback } = difference;
-    await this.sendTrust(sync.trust.merge(difference.trust), rollback?.wallUs);
+    const accepted = await this.sendTrust(sync.trust.merge(difference.trust), rollback?.wallUs);
+    if (accepted > 0 && difference.isAwaited)
+      sync.operator.note(`resubmitted ${counted(accepted, 'change', 'changes')} of trust levels or peerings`);
     const hasWork = lacking.length > 0 || difference.isAwaited;
     const wasLast = hasWork && (await this.resubmit(lacking, hasDecisions));
     if (!wasLast && (rollback?.state ?? 'open') !== 'open')
@@ -78,7 +80,8 @@ class Resubmission {
       );
   }
 
-  private async sendTrust(documents: readonly TrustDocument[], rollbackWallUs = 0): Promise<void> {
+  /** Returns the number of documents that the node has accepted. */
+  private async sendTrust(documents: readonly TrustDocument[], rollbackWallUs = 0): Promise<number> {
     const { caller, sync } = this;
     const refusals: Refusal[] = [];
     let accepted = 0;
@@ -98,8 +101,7 @@ class Resubmission {
       else if (isLost) refusals.push({ name, what: describeTrust(sync.ids, document), reason });
     }
     this.reportRefusals(refusals);
-    if (accepted > 0 && rollbackWallUs > 0)
-      sync.operator.note(`resubmitted ${counted(accepted, 'change', 'changes')} of trust levels or peerings`);
+    return accepted;
   }
 
   /** Returns true if the cluster has waited only for this operator. */
