@@ -7,7 +7,7 @@
  */
 import { createRandom } from '../kernel/rng.ts';
 import { NEVER_US, type Now } from '../kernel/time.ts';
-import { rejectsAccount, rejectsRole, rejectsSender } from './sender-filter.ts';
+import { isUsersRetry, rejectsAccount, rejectsRole, rejectsSender } from './sender-filter.ts';
 import { isDeparting, nextAffiliationUs } from '../membership/affiliation.ts';
 import { onAffiliationAlarm } from '../joining/messages.ts';
 import { nextDetectorUs, onDetectorAlarm } from '../membership/detector.ts';
@@ -116,9 +116,14 @@ function dispatch(step: Step, envelope: Envelope): void {
   const message = KINDS[envelope.kind];
   if (message === undefined) countRefusal(node, REFUSAL_UNKNOWN);
   else if (rejectsRole(step, message, envelope) || rejectsAccount(step, message, envelope)) return;
-  else if (rejectsAfterRollback(step, envelope, message.isOfUsers)) return;
+  else if (rejectsWhileClosed(step, envelope, message.isOfUsers)) return;
   else if (message.on === undefined || message.on(step, envelope.body, envelope) === false)
     countRefusal(node, REFUSAL_MISPLACED);
+}
+
+function rejectsWhileClosed(step: Step, envelope: Envelope, isOfUsers: boolean): boolean {
+  const isRetry = isOfUsers && step.node.config.isClosed === true && isUsersRetry(step.node, envelope);
+  return !isRetry && rejectsAfterRollback(step, envelope, isOfUsers);
 }
 
 /** Sets the node's single alarm to the earliest of its timers. */

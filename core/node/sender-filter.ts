@@ -71,7 +71,7 @@ export function rejectsRole(step: Step, { sentBy, denial }: KindEntry, envelope:
 export function rejectsAccount(step: Step, { isOfUsers }: KindEntry, envelope: Envelope): boolean {
   if (!isOfUsers || envelope.kind === KEY_SPEND) return false;
   const error = findRestriction(step.node, step.now, envelope);
-  if (error === null || (envelope.from === envelope.origin && isUnderWay(step.node, envelope))) return false;
+  if (error === null || isUsersRetry(step.node, envelope)) return false;
   reply(step, envelope, REFUSED, { code: error.code, retryAfterUs: 0, detail: error.detail, rejected: [] });
   return true;
 }
@@ -127,6 +127,10 @@ function rejectsDemoted(step: Step, envelope: Envelope): boolean {
   const detail = because('forwarder-demoted');
   reply(step, envelope, REFUSED, { code: TRUST_TOO_LOW, retryAfterUs: 0, detail, rejected: [] });
   return true;
+}
+
+export function isUsersRetry(node: Node, envelope: Envelope): boolean {
+  return envelope.from === envelope.origin && isUnderWay(node, envelope);
 }
 
 /** Returns true for a retry of an open request. Refusing it would wrongly imply that the request has no effect. */

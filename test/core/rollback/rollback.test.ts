@@ -4,7 +4,8 @@ import { DOCUMENTS } from '../../../core/documents/documents.ts';
 import type { LedgerDocument } from '../../../core/economy/ledger/documents.ts';
 import { reversalOf } from '../../../core/economy/ledger/records.ts';
 import { ROLLBACK_REPORT } from '../../../core/rollback/messages.ts';
-import { POD_READ, RESET_MAJORITY } from '../../../core/schema/kinds.ts';
+import { POD_READ, POD_WRITE, POD_WRITTEN, RESET_MAJORITY } from '../../../core/schema/kinds.ts';
+import { UNKNOWN_OUTCOME } from '../../../core/schema/outcomes.ts';
 import { PodOwner, signConsent, signPolicy } from '../../support/pods.ts';
 import { itProperty } from '../../support/property.ts';
 import { envelopeOf, SECOND_US } from '../../support/rig.ts';
@@ -105,6 +106,34 @@ describe('a restored node', () => {
     cluster.wait(20);
     expect(stateOf(cluster, 'front')).to.equal('none');
     expect(cluster.read(cluster.ben)).to.equal('ok');
+  });
+});
+
+describe('a gateway that closes during a write', () => {
+  it('R5.3-1: does not tell the retry that nothing was written', () => {
+    const cluster = new RestoredCluster();
+    const { ann } = cluster;
+    cluster.drops = ({ kind }) => kind === POD_WRITTEN;
+    const start = cluster.sent.length;
+    expect(ann.write(signPolicy(cluster.cast, ann.peer, 2, 1), 'diary')).to.equal(null);
+    const forwarded = cluster.sent.slice(start).find(({ kind }) => kind === POD_WRITE)!;
+    const voided = { grantsWallUs: 0, keysWallUs: 0 };
+    const rollback = {
+      wallUs: cluster.wallUs,
+      voided,
+      firstTerm: 0,
+      resubmitted: [],
+      waived: [],
+      isOpen: false,
+    };
+    const report = { markWallUs: null, rollback, ledgerSum: 0, logLength: 0, wantsReply: false };
+    cluster.deliver(envelopeOf(ROLLBACK_REPORT, cluster.peer(HOSTS[0]), cluster.peer('front'), report));
+    expect(stateOf(cluster, 'front')).to.equal('closed');
+
+    const { origin, n, body } = forwarded;
+    cluster.deliver(envelopeOf(POD_WRITE, ann.peer, cluster.peer('front'), body, { origin, n }));
+    cluster.wait(12);
+    expect(ann.answerTo(n)!.body).to.include({ code: UNKNOWN_OUTCOME });
   });
 });
 
