@@ -3,13 +3,13 @@
 #   docker build -f deploy/Dockerfile -t watershed .
 #
 # The base is Debian, because ONNX Runtime needs glibc. Models run on the CPU.
-FROM node:22-bookworm-slim AS build
+FROM node:26-bookworm-slim AS build
 WORKDIR /opt/watershed
 COPY . .
 # A checkout is compiled here. The npm package is already compiled, and has no lock file.
 RUN if [ -f tsconfig.build.json ]; then npm ci --ignore-scripts && npm run build && npm prune --omit=dev --ignore-scripts; else npm install --omit=dev --ignore-scripts; fi
 
-FROM node:22-bookworm-slim
+FROM node:26-bookworm-slim
 WORKDIR /opt/watershed
 COPY --from=build /opt/watershed/package.json /opt/watershed/LICENSE ./
 COPY --from=build /opt/watershed/cli/watershed.js ./cli/

@@ -14,7 +14,7 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        stage: [lint, quick, simulations, digests, fuzz, live, hosts, browser, compat, real, node24, timing]
+        stage: [lint, quick, simulations, digests, fuzz, live, hosts, browser, compat, real, node20, timing]
     uses: ./.github/workflows/run.yml
     with:
       arguments: ${{ matrix.stage }}

@@ -21,7 +21,7 @@ jobs:
   run:
     runs-on: ubuntu-latest
     container:
-      image: node:20-bookworm
+      image: node:26-bookworm
       # Tests wait for killed processes to disappear, so orphans must be reaped. Chromium needs shared memory.
       options: --init --shm-size 2g
     env:

@@ -57,18 +57,16 @@ export function recordCommand(words: readonly string[] = process.argv.slice(2)):
 
 /** Splits the value of `--metrics`. */
 export function parseMetricFilter(show = ''): string[] {
-  return (
-    show
-      .split(',')
-      .map((word) => word.trim())
-      // A full name such as `answered, %` ends in a unit, which would match many other metrics.
-      .reduce<string[]>(
-        (words, word) =>
-          /^(%.*|m?s|\w+\/s)$/.test(word) && words.length > 0
-            ? words.with(-1, `${words.at(-1)}, ${word}`)
-            : [...words, word],
-        [],
-      )
-      .filter((word) => word !== '')
-  );
+  return show
+    .split(',')
+    .map((word) => word.trim())
+    // A full name such as `answered, %` ends in a unit, which would match many other metrics.
+    .reduce<string[]>(
+      (words, word) =>
+        /^(%.*|m?s|\w+\/s)$/.test(word) && words.length > 0
+          ? words.with(-1, `${words.at(-1)}, ${word}`)
+          : [...words, word],
+      [],
+    )
+    .filter((word) => word !== '');
 }

@@ -40,17 +40,15 @@ const COMMUNITY = 3;
 
 /** Checks that deletions are certified if all pod hosts of the cluster are available (R6.2-2). */
 export function uncertifiedDeletions(world: World, machines: readonly Machine[]): string[] {
-  return (
-    world.podOwners.pods
-      .filter(({ deletedUs, certifiedUs }) => deletedUs < Infinity && certifiedUs === Infinity)
-      // A legal hold blocks the deletion (R6.1-5).
-      .filter(({ policies }) => !policies.some(({ document }) => document.terms.policy.retention.legalHold))
-      .filter((pod) => gatewaysOf(world, pod, machines).length > 0)
-      .filter((pod) => hostsOf(world, pod).every((host) => isAvailableHost(world, host, machines)))
-      .filter((pod) => !mayExceedPodLimit(world, pod, hostsOf(world, pod)))
-      .filter((pod) => !namesOnlyRemovedNodes(world, pod))
-      .map((pod) => `the deletion of pod ${pod.name} has not been certified`)
-  );
+  return world.podOwners.pods
+    .filter(({ deletedUs, certifiedUs }) => deletedUs < Infinity && certifiedUs === Infinity)
+    // A legal hold blocks the deletion (R6.1-5).
+    .filter(({ policies }) => !policies.some(({ document }) => document.terms.policy.retention.legalHold))
+    .filter((pod) => gatewaysOf(world, pod, machines).length > 0)
+    .filter((pod) => hostsOf(world, pod).every((host) => isAvailableHost(world, host, machines)))
+    .filter((pod) => !mayExceedPodLimit(world, pod, hostsOf(world, pod)))
+    .filter((pod) => !namesOnlyRemovedNodes(world, pod))
+    .map((pod) => `the deletion of pod ${pod.name} has not been certified`);
 }
 
 /** Returns true if the owner was told that only nodes which have been removed or have left did not confirm the deletion. */

@@ -63,6 +63,7 @@ export async function runInThreads(
     const results = await Promise.all(
       ports.map((own, part) => {
         const task: PartTask = { scenario, partOf, own: part, untilUs, shared, ports: own };
+        // @ts-expect-error Piscina takes a list, but derives its type from the wrong overload of `postMessage`.
         return pool.run(task, { transferList: own.filter((port) => port !== null) }) as Promise<PartResult>;
       }),
     );

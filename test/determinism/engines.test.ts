@@ -29,25 +29,23 @@ describe('a run on another engine', function () {
     bundle = await bundleDigestPrinter();
   });
 
-  for (const version of [22, 24]) {
-    it(`has the same digests: Node ${version}`, function () {
-      // The engines are installed separately. As dependencies, they would replace `node` in every npm script.
-      const engine = fileOf(`./engines/node_modules/node-${version}/bin/node`);
-      if (!existsSync(engine)) this.skip();
-      const program = `
+  it('has the same digests: Node 20', function () {
+    // The engine is installed separately. As a dependency, it would replace `node` in every npm script.
+    const engine = fileOf('./engines/node_modules/node-20/bin/node');
+    if (!existsSync(engine)) this.skip();
+    const program = `
         const digests = ${JSON.stringify(scenarios)}.map(watershed.digestsOf);
         console.log(JSON.stringify([process.versions.node, digests]));
       `;
-      const { stdout, stderr } = spawnSync(engine, ['-'], {
-        input: `${bundle}\n${program}`,
-        encoding: 'utf8',
-      });
-      expect(stderr).to.equal('');
-      const [engineVersion, there] = JSON.parse(stdout) as [string, Digests[]];
-      expect(engineVersion).to.match(new RegExp(`^${version}\\.`));
-      expect(there).to.deep.equal(here);
+    const { stdout, stderr } = spawnSync(engine, ['-'], {
+      input: `${bundle}\n${program}`,
+      encoding: 'utf8',
     });
-  }
+    expect(stderr).to.equal('');
+    const [engineVersion, there] = JSON.parse(stdout) as [string, Digests[]];
+    expect(engineVersion).to.match(/^20\./);
+    expect(there).to.deep.equal(here);
+  });
 
   it('has the same digests: a browser @browser', async function () {
     const { browser, close } = await startBrowser(this);

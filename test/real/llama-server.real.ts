@@ -141,6 +141,7 @@ describe('llama-server as an upstream @llama', function () {
         await client.chat.completions.stream(request).finalChatCompletion()
       ).choices;
       const [call] = message.tool_calls!;
+      if (call.type !== 'function') expect.fail(`a ${call.type} tool was called`);
       expect([finish_reason, call.function.name]).to.deep.equal(['tool_calls', name]);
       expect(JSON.parse(call.function.arguments).city).to.be.oneOf(['Paris', 'Rio']);
       const result = { role: 'tool' as const, tool_call_id: call.id, content: 'sunny' };

@@ -87,9 +87,14 @@ export const STAGES: readonly Stage[] = [
   { name: 'real', usesNetwork: true, patterns: ['real/*.real.ts', 'cli/package.test.ts'] },
   { name: 'live', patterns: ['{cli,conformance,docs,live,sim/queue}/**/*.test.ts'] },
   {
-    name: 'node24',
-    node: 24,
-    // Node 24 has Float16Array, which changes onnxruntime's tensors, and a newer fetch.
-    patterns: ['docs/quickstart.test.ts', 'live/inference/*.test.ts', 'live/models/hub.test.ts'],
+    name: 'node20',
+    node: 20,
+    // Node 20 lacks Float16Array, which changes onnxruntime's tensors, and has an older fetch.
+    patterns: [
+      'docs/quickstart.test.ts',
+      'live/inference/*.test.ts',
+      'live/models/hub.test.ts',
+      'live/host/restore.test.ts',
+    ],
   },
 ];

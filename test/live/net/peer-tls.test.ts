@@ -127,7 +127,7 @@ describe('mutual TLS between nodes', function () {
     const captured: Buffer[] = [];
     const tap = createTcpServer((client) => {
       const server = connectTcp(b.port, '127.0.0.1').on('error', () => undefined);
-      client.on('error', () => undefined).on('data', (data) => captured.push(data));
+      client.on('error', () => undefined).on('data', (data: Buffer) => captured.push(data));
       client.pipe(server).pipe(client);
     });
     await once(tap.listen(0, '127.0.0.1'), 'listening');
