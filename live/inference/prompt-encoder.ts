@@ -6,7 +6,7 @@ import { readConfig, readJson } from './model-folder.ts';
 import { UnsupportedModel, describeError } from './model.ts';
 import { InvalidRequest, type ChatMessage } from './task.ts';
 import { listTokenBytes, type TokenBytes } from './token-bytes.ts';
-import { correctNormalizer, correctPreTokenizer } from './tokenizer-corrections.ts';
+import { correctNormalizer } from './tokenizer-corrections.ts';
 
 /** What the decode loop needs to know about a tokenizer. */
 export interface Vocabulary extends TokenBytes {
@@ -48,7 +48,6 @@ export class PromptEncoder {
     const added = json.added_tokens.map((token) => ({ ...token }));
     controls.rename(json);
     json.normalizer = correctNormalizer(json.normalizer);
-    json.pre_tokenizer = correctPreTokenizer(json.pre_tokenizer);
     // Python's fast tokenizers take their behaviour from tokenizer.json alone, so the library gets no configuration.
     const tokenizer = new Tokenizer(json, {}) as unknown as LibraryTokenizer;
     this.#tokenizer = tokenizer;

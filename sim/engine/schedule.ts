@@ -9,8 +9,6 @@ import type { EventVisitor } from './schedule-records.ts';
 import { countTies, isTiedBefore, popHeap, pushHeap, sortIndex } from './schedule-sort.ts';
 import { EVENTS_PER_BUCKET, LEVELS, nearestShift, TimingWheel } from './schedule-wheel.ts';
 
-export type { EventVisitor };
-
 const { CHUNK_RECORDS, CHUNK_WORDS, COUNTER, KIND, LINK, RECORD_WORDS, SLOT, SOURCE } = LAYOUT;
 const { ERA_TICKS, LEVEL_1, LEVEL_2, OPEN, UNSORTED } = LEVELS;
 const FEW_PER_BUCKET = 6;

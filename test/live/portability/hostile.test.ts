@@ -305,11 +305,12 @@ describe('archive validation', function () {
     // The declared sizes are at offsets 20 and 24 of the central directory entry.
     const packed = Buffer.from(packFiles(new Map([['tree/a', deflateRawSync('x')]])));
     const directory = packed.indexOf('PK\u0001\u0002', 0, 'latin1');
-    packed.writeUInt32LE(0x7fff_ffff, directory + 20);
     packed.writeUInt32LE(0x7fff_ffff, directory + 24);
     expect((await errorOf(() => unpackFiles(packed))).message).to.equal(
       'tree/a: declares a size larger than the archive',
     );
+    packed.writeUInt32LE(0x7fff_ffff, directory + 20);
+    expect((await errorOf(() => unpackFiles(packed))).message).to.match(/^archive: is not a ZIP file/);
     const tooLarge = await errorOf(() => unpackFiles(new Uint8Array(MAX_ARCHIVE_BYTES + 1)));
     expect(tooLarge.message).to.match(/the limit is 67108864$/);
   });
