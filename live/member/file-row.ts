@@ -80,8 +80,9 @@ function icon(name: keyof typeof ICONS): Node {
 }
 
 /** Splits only before ASCII characters, so that it cannot break up a letter or an emoji. */
+/** Never splits a word, because assistive tools read the parts as separate words. */
 function splitName(name: string): string[] {
-  const at = name.search(/[ -~]{0,9}$/);
+  const at = name.search(/(?:(?<![\p{L}\p{M}\p{N}])|(?![\p{L}\p{N}]))[ -~]{0,12}$/u);
   return [name.slice(0, at), name.slice(at)];
 }
 
