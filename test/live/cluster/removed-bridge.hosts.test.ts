@@ -87,16 +87,15 @@ describe('a bridge that was removed by vote', function () {
     }
   });
 
-  it('loses access to the partner before operators sign a new record, if another bridge remains', async () => {
+  it('R5.2-7: loses access although it was the last bridge, and a new bridge restores the peering', async () => {
+    // While another bridge remains, the partner refuses the removed one before the operators sign a new record.
     await eventually('the sessions', () => isAccepted(lyon));
     await expectDebts(/^(?!.*incomplete)/s);
     await remove(lyon);
     await eventually('the partner refuses it', async () => !(await isAccepted(lyon)));
     expect(await isAccepted(nice)).to.equal(true);
     await must('cluster', 'sign', '--approve', 'renewal', ...byAnn);
-  });
 
-  it('R5.2-7: loses access although it was the last bridge, and a new bridge restores the peering', async () => {
     const { output } = await must('propose', 'Gateway', '--remove-node', 'paris', '--yes', ...byAnn);
     expect(output).to.contain('removing france/paris leaves no gateway');
     expect(await remove(nice)).to.contain('cut off from its partners');
