@@ -2,6 +2,7 @@ import { renameSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect } from 'chai';
 import { readIdentity } from '../../../live/base/identity.ts';
+import { readTrustReport } from '../../../live/client/trust-view.ts';
 import { statusOf } from '../../../live/host/status.ts';
 import { itLong } from '../../support/long.ts';
 import { admit, cli, eventually, Hosts, must, type Ran } from '../hosts.ts';
@@ -65,6 +66,11 @@ for (const breaksTies of [true, false])
           expect(refused.code).to.equal(1);
         });
         expect((await must('decisions', ...operator)).output).not.to.contain('Removal');
+        // With --lose-data, only the remaining host is asked, and it learns of the pod in the background.
+        await eventually("the remaining host's prediction", async () => {
+          const { removal: effects } = await readTrustReport(gate.url, readIdentity(keys[0]!), [id]);
+          expect(effects?.pods).to.have.length(1);
+        });
         const proposed = await must(...removal, '--lose-data');
         expectWarnings(proposed);
         expect(proposed.output).to.contain('are given up').and.contain('the removal is permanent if');
