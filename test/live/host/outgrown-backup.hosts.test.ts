@@ -20,7 +20,8 @@ describe('R6.1-14: a backup from before the other hosts and operators were admit
       async () => {
         const { output } = await pilot.operate(keys[0], 'trust', 'show');
         expect(output).to.contain('lyon').and.contain('berlin').and.not.contain('not a member');
-        expect((await statusOf(pilot.host.folder)).problems).to.deep.equal([]);
+        const { problems } = await statusOf(pilot.host.folder);
+        expect(problems, JSON.stringify(problems)).to.deep.equal([]);
       },
       90_000,
     );
