@@ -94,7 +94,7 @@ export const STAGES: readonly Stage[] = [
       'docs/quickstart.test.ts',
       'live/inference/*.test.ts',
       'live/models/hub.test.ts',
-      'live/host/restore.test.ts',
+      'live/host/sole-host-backup.hosts.test.ts',
     ],
   },
 ];
