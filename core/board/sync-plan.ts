@@ -31,11 +31,12 @@ interface Contact {
 
 /**
  * A set of calls. `report` tries its contacts in turn until one answers. The other routes call all contacts at once:
- * `sync` succeeds if all answer, and `revocations` if one confirms. `witness` is a `sync` with nodes that seem to be down.
+ * `sync` succeeds if all answer, and `revocations` if one confirms. `witness` is a `sync` with one node, which may refuse
+ * the caller as a member.
  */
 export interface Round {
   readonly route: 'sync' | 'witness' | 'admission' | 'report' | 'revocations';
-  /** The partner's genesis hash, or '' within the cluster. */
+  /** The partner's genesis hash, the id of the contact of a `witness` round, or ''. */
   readonly partner: string;
   readonly contacts: readonly Contact[];
   readonly periodUs: number;
@@ -93,10 +94,11 @@ export class SyncPlan {
       sample(replica, liveContactsOf(board, node), isChanged ? FANOUT : 1),
     );
 
-    const absent = listAbsentContacts(board, node);
-    if (absent.length > 0)
-      plan({ route: 'witness', partner: '', periodUs: PERIOD_US }, `${absent.length}`, () =>
-        sample(replica, absent, FANOUT),
+    for (const contact of listWitnessContacts(board, node))
+      plan(
+        { route: 'witness', partner: board.ids.idOf(contact.peer), periodUs: PERIOD_US },
+        `${lastBootOf(node, contact.peer)}`,
+        () => [contact],
       );
 
     // Every member delivers revocations, because no bridge can be relied on to report its own removal (R5.2-7).
@@ -139,18 +141,24 @@ export function liveContactsOf(board: Board, { membership, self }: Node): Contac
 }
 
 /**
- * Returns the admitted nodes that seem to be down, if this node is a validator that earlier operators have admitted. Such
- * a node may in fact run and refuse this one, because it has lost that admission (missed-batches.ts).
+ * Returns all other admitted nodes, if this node is a validator that earlier operators have admitted. After any restart,
+ * such a node may have lost that admission, and then cannot ask for it (missed-batches.ts). Whether it answers probes
+ * says nothing about that.
  */
-function listAbsentContacts(board: Board, node: Node): Contact[] {
+function listWitnessContacts(board: Board, node: Node): Contact[] {
   const { self } = node;
   const admittedWallUs = board.grants.get(self)?.certificate.fromWallUs ?? Infinity;
   if (admittedWallUs >= presentSinceWallUs(board.authority)) return [];
   if (seatsKnownTo(node, board.wallUs).every(({ validator }) => validator !== self)) return [];
-  const live = liveContactsOf(board, node).map(({ peer }) => peer);
   return memberCardsOf(board)
     .map(({ node: peer, address }) => ({ peer, address }))
-    .filter((one) => one.peer !== self && hasAddress(one) && !live.includes(one.peer));
+    .filter((one) => one.peer !== self && hasAddress(one));
+}
+
+/** Returns the boot number with which a member was last seen, or 0. */
+function lastBootOf({ membership }: Node, peer: Peer): number {
+  const row = membership?.table.find(peer) ?? -1;
+  return row < 0 ? 0 : membership!.table.bootAt(row);
 }
 
 function sample(replica: Replica, contacts: readonly Contact[], count: number): Contact[] {
