@@ -16,6 +16,7 @@ import type { Membership } from './membership-state.ts';
 import { sampleMembers } from './members.ts';
 import { isSuspectOrDead } from './probe.ts';
 import { send } from '../base/send.ts';
+import { genesisHash } from '../trust/genesis.ts';
 
 /** Up to 2^5 members, tables are synced at the base interval. Larger clusters sync less often. */
 const UNSCALED_LOG2 = 5;
@@ -184,6 +185,9 @@ export function onMembers(step: Step, membership: Membership, envelope: Envelope
     if (own !== undefined) mergeUpdate(step, membership, own, from);
     if (table.find(from) < 0) {
       countRefusal(node, REFUSAL_STRANGER);
+      // After a restore, this node may know neither the sender nor the operators that have renewed its admission.
+      if (own?.certificate?.genesis === genesisHash(node.pure, node.config.genesis))
+        node.hooks.onUnknownOperators(step, from);
       return;
     }
   }
