@@ -20,7 +20,7 @@ import {
   memberStateOf,
 } from '../membership/members.ts';
 import { knownContactsOf } from '../membership/push-pull.ts';
-import { viewPodHosts } from '../pods/metadata/majority.ts';
+import { possibleHosts } from '../pods/metadata/majority.ts';
 import { NODE_TYPES } from '../schema/manifest.ts';
 import { EXPERIMENTAL } from '../trust/attestation.ts';
 import { isRemoved } from '../trust/genesis.ts';
@@ -87,7 +87,9 @@ export function awaitedPeersOf(node: Node, { wallUs }: Pick<Now, 'wallUs'>): Pee
   const contacts = node.membership?.isReported === true ? [] : knownContactsOf(node);
   const isGone = (peer: Peer): boolean =>
     memberStateOf(node, peer) === LEFT || hasDeparted(node, peer) || isRemoved(genesis, peer);
-  const known = [...members, ...listed.map(({ subject }) => subject), ...contacts];
+  // The member table omits a pod host that died or left before this node started.
+  const podHosts = lacksOtherPodHost(node) ? possibleHosts(node, node.pods!) : [];
+  const known = [...members, ...listed.map(({ subject }) => subject), ...contacts, ...podHosts];
   return [...new Set([...known, ...unlistedValidatorsOf(node, wallUs)])].filter(
     (peer) => peer !== node.self && !isGone(peer) && !node.features.rollback!.answered.has(peer),
   );
@@ -116,8 +118,8 @@ export function onReport(step: RollbackStep, report: RollbackReport, from: Peer)
   const isBelieved =
     HOST_TYPES.some((type) => hasMemberType(node, from, type)) && (news === null || !isRevoked);
   if (isWaiting) {
-    const isOnlyPodHost = lacksOtherPodHost(node) && viewPodHosts(node, node.pods!, now).known.length === 1;
-    if (markWallUs === null && isBelieved && !isOnlyPodHost) step.state!.answered.delete(from);
+    const mayHaveAll = !lacksOtherPodHost(node) || hasMemberType(node, from, 'pod-host');
+    if (markWallUs === null && isBelieved && mayHaveAll) step.state!.answered.delete(from);
     else step.state!.answered.set(from, markWallUs ?? 0);
   }
   if (!isBelieved) return;

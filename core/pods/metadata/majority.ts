@@ -36,7 +36,10 @@ export function reachedHosts(node: Node, { peerHosts, majority }: PodHost, now: 
 }
 
 /** Returns every node that may be a pod host. If neither a board nor a member lists them, any seed may be one. */
-function possibleHosts(node: Node, { knownHosts, absent, unheard: silent, majority }: PodHost): Peer[] {
+export function possibleHosts(
+  node: Node,
+  { knownHosts, absent, unheard: silent, majority }: PodHost,
+): Peer[] {
   const { podHosts = [] } = node.config;
   const isInformed = podHosts.includes(node.self) || (node.membership?.table.liveCount ?? 0) > 1;
   const hosts = [
