@@ -1,5 +1,6 @@
 import type { Envelope } from '../../../core/kernel/envelope.ts';
 import * as kinds from '../../../core/schema/kinds.ts';
+import { codeOf } from '../../../core/wording/reason.ts';
 import type { UserRequest } from '../../people/users/user-request.ts';
 import type { World } from '../../world/world.ts';
 import type { Machine } from '../../world/machine.ts';
@@ -144,7 +145,9 @@ export class RejectionCauseCheck extends InternalCheck {
     if (routing === undefined || routing.startCount !== world.machines[envelope.to]?.startCount) return;
     if (envelope.kind === kinds.REFUSED) {
       const isOfLast = routing.tried.at(-1) === envelope.from && routing.triedAs === envelope.attempt;
-      const { code } = envelope.body;
+      const { code, detail } = envelope.body;
+      // This reply follows the caller's own timeout, which it does not undo.
+      if (codeOf(detail) === 'job-abandoned') return;
       if (isOfLast) routing.silent.delete(envelope.from);
       if (isOfLast && !routing.isAbroad) routing.declined.push(envelope.from);
       if (isOfLast) routing.isFinal = routing.isAbroad && !OF_ONE_BRIDGE.includes(code);

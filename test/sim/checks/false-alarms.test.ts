@@ -146,3 +146,24 @@ faults: [{ at: 1s, for: 6s, restore: { nodes: north/hub-a-1, salvage: true } }]`
     expect(breachesOf(scenario, 'revoked-not-served')).to.deep.equal([]);
   });
 });
+
+describe('the check `refused-for-cause`', () => {
+  it('expects no call to a bridge that has timed out as a compute node, and then dropped the job', () => {
+    const scenario = load(`
+seed: 1083187
+duration: 21s
+models: { town/small-v1: { memory: 4GB, reads: 16000, writes: 400 } }
+demands: { chat: { contextTokens: [200, 1000], generatedTokens: [40, 200] } }
+clusters:
+  north:
+    region: eu/fr
+    nodes:
+      hub-c: { types: [gateway, bridge, compute], gpuMemory: 24GB, models: [town/small-v1] }
+      index-e: { types: [index] }
+users: [{ in: north, people: 1, rate: 30/min, demand: chat, until: 21s, asks: [{ model: town/small-v1 }] }]
+faults: [{ at: 20s, for: 12ms, clock: { nodes: north/hub-c-1, offset: -12370513us } }]`);
+    const simulation = simulate(scenario);
+    expect(simulation.summary().requests.errors).to.have.property('NO_CAPABLE_NODE', 1);
+    expect(simulation.verdict().verdict).to.equal('pass');
+  });
+});
