@@ -167,3 +167,37 @@ faults: [{ at: 20s, for: 12ms, clock: { nodes: north/hub-c-1, offset: -12370513u
     expect(simulation.verdict().verdict).to.equal('pass');
   });
 });
+
+describe('the check `pod-transfer-timeouts`', () => {
+  it('accepts the retry of a write that its gateway has displaced', () => {
+    const simulation = simulate(
+      load(`
+seed: 1082168
+duration: 72s
+clusters:
+  france:
+    region: eu/fr
+    nodes: { host: { types: [gateway, pod-host, index], count: 3, podStorage: 40GB, trust: verified } }
+pods:
+  - in: france
+    people: 4
+    each: 2
+    rate: 20/min
+    size: 300MB
+    until: 70s
+    visits: 27.5%
+    again: 30%
+    consent: { clarified: 8%, rejected: 7%, modified: 9%, deferred: 10% }
+    chunk: 75MB
+    abandoned: 15%
+faults:
+  - { at: 0s, bandwidth: { from: france/host-3, to: [france/host-1, france/host-2], limit: 1875kB/s } }
+  - { at: 0s, delay: { between: [france/host-3, [france/host-1, france/host-2]], by: 75ms } }
+calm: { at: 62.4s }
+parameters: { maxPodRequests: 2, podWindowBytes: 150000000 }`),
+    );
+    const check = simulation.checker.invariants.find(({ name }) => name === 'pod-transfer-timeouts')!;
+    expect(check.checked).to.be.above(0);
+    expect(simulation.checker.breaches()).to.deep.equal([]);
+  });
+});

@@ -25,7 +25,7 @@ export class PodTransferTimeoutCheck extends InternalCheck {
   readonly promise =
     'a gateway does not repeat a read or a write while its data is still moving to or from a pod host';
   readonly watches = {
-    sent: [kinds.POD_READ, kinds.POD_WRITE, kinds.POD_KEY],
+    sent: [kinds.POD_READ, kinds.POD_WRITE, kinds.POD_KEY, kinds.REFUSED],
     handled: [
       kinds.TRANSFERRING,
       kinds.POD_FOUND,
@@ -44,6 +44,8 @@ export class PodTransferTimeoutCheck extends InternalCheck {
     const gateway = world.machines[from];
     if (gateway?.adversary !== null || isWithinNode(envelope)) return;
     const key = `${from} ${keyOf(envelope)}`;
+    // A gateway that has refused a request no longer waits for it, so its owner's retry starts afresh.
+    if (envelope.kind === kinds.REFUSED) return void this.attempts.delete(key);
     const { startCount, spec } = gateway;
     const before = this.attempts.get(key);
     const activeUs = timerUs(world, gateway);
