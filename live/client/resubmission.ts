@@ -17,7 +17,7 @@ import {
 import { codeOf, type Reason } from '../../core/wording/reason.ts';
 import { CallFailed, callSigned, outcomeOf, rejection, type Caller } from './caller.ts';
 import type { ResubmissionCheck } from '../base/resubmission-json.ts';
-import { trustDocumentShape, type TrustDocument } from '../base/trust-documents.ts';
+import { trustDocumentShape, type TrustDocument } from '../../core/board/trust-documents.ts';
 
 const ANSWER_MS = 30_000;
 const BUSY_MS = 100;

@@ -3,12 +3,16 @@
  * it holds ledger entries, and applies them at the opening if their sender is still in office.
  */
 import { MAX_BATCHES } from '../../core/board/shapes.ts';
-import { batchHash } from '../../core/board/batches.ts';
 import type { Peer } from '../../core/kernel/peers.ts';
 import { RULE, TRUST_RESULT } from '../../core/rulings/rulings.ts';
 import { isOperatorInOffice } from '../../core/trust/authority.ts';
 import { because, explain, type Reason } from '../../core/wording/reason.ts';
-import { nameOfTrustDocument, takesRights, type TrustDocument } from '../base/trust-documents.ts';
+import {
+  mergeKeptBatch,
+  nameOfTrustDocument,
+  takesRights,
+  type TrustDocument,
+} from '../../core/board/trust-documents.ts';
 import type { BoardReplica } from './board-replica.ts';
 
 /** Returns the error, or '' if the node has applied the document or holds it. */
@@ -46,12 +50,8 @@ async function applyTrust(replica: BoardReplica, { ruling, batch }: TrustDocumen
     const reply = await replica.console.order(RULE, { ruling });
     return reply?.kind === TRUST_RESULT ? reply.body.fault : because('waiting-for-disk');
   }
-  const error = board.mergeBatch(batch!);
-  // A batch of an earlier term counts if enough of its signers are still in office.
-  if (error !== null)
-    board.merge({ cards: [], batches: [batch!], partners: [], drafts: null }, live.driver.node.self);
-  if (error !== null && board.batches.get(batchHash(batch!.terms, live.ids))?.isComplete !== true)
-    return error;
+  const error = mergeKeptBatch(board, batch!, live.driver.node.self);
+  if (error !== null) return error;
   replica.store();
   // The other members accept an earlier term's ending only while they are closed.
   await replica.sync.withAllMembers();

@@ -1,7 +1,7 @@
 /** Mounts the cluster operations on the node's HTTP listeners and on its admin socket. */
 import type { Express, Request, RequestHandler } from 'express';
 import { fieldsOf, fromJson, JsonError } from '../base/json-shape.ts';
-import { trustDocumentShape } from '../base/trust-documents.ts';
+import { trustDocumentShape } from '../../core/board/trust-documents.ts';
 import { callerOf } from '../http/access/guard.ts';
 import { sendError } from '../http/base/http-replies.ts';
 import { jsonReader } from '../http/base/json-body.ts';

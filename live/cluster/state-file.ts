@@ -12,7 +12,7 @@ import {
   type WithOptional,
 } from '../../core/kernel/shape.ts';
 import { MAX_OPERATORS } from '../../core/schema/admission-documents.ts';
-import { trustDocumentShape } from '../base/trust-documents.ts';
+import { trustDocumentShape } from '../../core/board/trust-documents.ts';
 import { fieldsOf, fromJson, JsonError, parseJson } from '../base/json-shape.ts';
 import { writeWithSpare } from '../devices/spare-files.ts';
 import { issuedInvitationShape, MAX_INVITATIONS } from './invitations.ts';

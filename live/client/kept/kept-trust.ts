@@ -3,7 +3,7 @@ import { hashRuling, isSameSeries, outranks, type Ruling } from '../../../core/r
 import type { LiveIds } from '../../base/identity.ts';
 import { fromJson } from '../../base/json-shape.ts';
 import { sumOf, type NamedEntry } from '../../base/name-sums.ts';
-import { trustDocumentShape, type TrustDocument } from '../../base/trust-documents.ts';
+import { trustDocumentShape, type TrustDocument } from '../../../core/board/trust-documents.ts';
 import { KeptLines } from './kept-lines.ts';
 
 const TRUST_FILE = 'trust.jsonl';

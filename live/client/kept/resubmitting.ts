@@ -9,7 +9,7 @@ import { codeOf, explain, type Reason } from '../../../core/wording/reason.ts';
 import { counted } from '../../../formats/quantity-text.ts';
 import type { LiveIds } from '../../base/identity.ts';
 import type { KeptDifference } from '../../base/name-sums.ts';
-import { nameOfTrustDocument, takesRights, type TrustDocument } from '../../base/trust-documents.ts';
+import { nameOfTrustDocument, takesRights, type TrustDocument } from '../../../core/board/trust-documents.ts';
 import { Caller, CallFailed, readFrom, rejection } from '../caller.ts';
 import { DecisionLog } from '../decision-log.ts';
 import {

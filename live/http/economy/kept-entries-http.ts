@@ -18,7 +18,7 @@ import {
   type KeptDifference,
   type NamedEntry,
 } from '../../base/name-sums.ts';
-import { isKeptBatch, nameOfTrustDocument, trustDocumentShape } from '../../base/trust-documents.ts';
+import { isKeptBatch, nameOfTrustDocument, trustDocumentShape } from '../../../core/board/trust-documents.ts';
 import type { LiveNode } from '../../node/live-node.ts';
 import { sendError } from '../base/http-replies.ts';
 import { shownDocumentsOf } from './cleared-names.ts';

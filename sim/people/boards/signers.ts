@@ -13,7 +13,7 @@ import type { Genesis } from '../../../core/schema/admission-documents.ts';
 import type { PeeringTerms } from '../../../core/schema/border-documents.ts';
 import { presentSinceWallUs, termAt, termsOf } from '../../../core/trust/genesis.ts';
 import { mintPeering, registrarOf } from '../../base/agreements.ts';
-import { isRenewal } from '../../base/peerings.ts';
+import { isRenewal, type SignedPeering } from '../../base/peerings.ts';
 import { hadLinkFault, hadNodeFault } from '../../invariants/fault-model/history.ts';
 import type { Machine } from '../../world/machine.ts';
 import type { World } from '../../world/world.ts';
@@ -61,6 +61,8 @@ export class Signers implements Actor {
   readonly given: GivenSignature[] = [];
   /** The extensions of peerings that operators have signed, each with the original. The guarantee `boards-signed` removes them. */
   readonly extensions: { readonly renewed: PeeringTerms; readonly agreed: PeeringTerms }[] = [];
+  /** The scenario's peering that a drafted ending withdraws, by each hash that the ending revokes. */
+  readonly endings = new Map<string, SignedPeering>();
   /** The latest signature by operator and batch, and by cluster and topic. */
   private readonly latest = new Map<string, GivenSignature>();
   /** The signatures of drafts by operator and draft, and the introductions by pair of clusters. */
@@ -305,7 +307,10 @@ export class Signers implements Actor {
       }
       if (world.nowUs >= wanted.withdrawnUs) {
         const isOn = relation.open !== null || (relation.peering !== null && relation.revocation === null);
-        return isOn && wanted.withdrawnBy === own ? [agenda.draftEnding(relation)] : [];
+        if (!isOn || wanted.withdrawnBy !== own) return [];
+        const ending = agenda.draftEnding(relation);
+        for (const hash of ending.revocations) if (!this.endings.has(hash)) this.endings.set(hash, wanted);
+        return world.orders.resubmissions.bringsEnding(at.machine, ending.revocations) ? [] : [ending];
       }
       const { peering, open: offer } = relation;
       if (offer?.isOurs === false && isRenewal(offer.terms))

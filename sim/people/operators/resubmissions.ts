@@ -16,10 +16,13 @@ import { hasEntry } from '../../../core/rollback/entries.ts';
 import { isOfLog } from '../../../core/rollback/gate.ts';
 import { LEDGER_RESUBMIT, REOPEN, RESUBMITTED, type Statement } from '../../../core/rollback/messages.ts';
 import { rollbackStatusOf } from '../../../core/rollback/state.ts';
+import type { Ruling } from '../../../core/rulings/ruling.ts';
+import { RULE } from '../../../core/rulings/rulings.ts';
 import { REFUSED } from '../../../core/schema/kinds.ts';
 import type { Machine } from '../../world/machine.ts';
 import type { World } from '../../world/world.ts';
 import type { Actor } from '../population.ts';
+import { KeptTrust } from './kept-trust.ts';
 
 const POLL_US = SECOND_US;
 /** A resubmission that has had no reply for this long starts again. */
@@ -30,6 +33,7 @@ const PATIENCE_US = 15 * SECOND_US;
 /** The key folders of one cluster's operators, in the world's peer numbers.  */
 interface Folders {
   readonly entries: Map<string, LedgerDocument>;
+  readonly trust: KeptTrust;
   log: readonly GovernanceDocument[];
   logLength: number;
   /** The date of the latest rollback after which the owners have resubmitted. */
@@ -62,6 +66,7 @@ export class Resubmissions implements Actor {
     if (this.folders.has(cluster)) return;
     this.folders.set(cluster, {
       entries: new Map(),
+      trust: new KeptTrust(this.world),
       log: [],
       logLength: 0,
       ownersWallUs: 0,
@@ -70,7 +75,7 @@ export class Resubmissions implements Actor {
     this.plan(cluster);
   }
 
-  /** Copies the entries and decisions that a node has confirmed. */
+  /** Copies the entries, rulings, peering batches and decisions that a node has confirmed. */
   keep(machine: Machine): void {
     const { node, cluster, adversary } = machine;
     const folders = this.folders.get(cluster);
@@ -79,12 +84,19 @@ export class Resubmissions implements Actor {
     for (const [name, document] of node.features.ledger?.documents ?? [])
       if (!folders.entries.has(name))
         folders.entries.set(name, this.inWorld(machine, ledgerDocumentShape, document));
+    folders.trust.keep(machine);
     const archive = clusterArchiveOf(node);
     if (archive === null || archive.chain.names.length <= folders.logLength) return;
     folders.logLength = archive.chain.names.length;
     folders.log = verifiableDocumentsIn(archive)
       .filter(isOfLog)
       .map((document) => this.inWorld(machine, documentShape, document));
+  }
+
+  /** Returns true if a rollback has lost the end of these peerings, and the operators rely on their key folders for it. */
+  bringsEnding(machine: Machine, peerings: readonly string[]): boolean {
+    const trust = this.folders.get(machine.cluster)?.trust;
+    return rollbackStatusOf(machine.node) !== null && trust?.hasEnding(machine, peerings) === true;
   }
 
   /** Notes an order to reset a majority, which may void all access at once. */
@@ -149,6 +161,7 @@ export class Resubmissions implements Actor {
       .map(([, document]) => document);
     this.resubmit(operator, machine, {
       log: isAwaited ? batchesOf(folders.log) : [],
+      rulings: folders.trust.resubmit(machine),
       entries: inResubmissionStages(lacking).flatMap(batchesOf),
       statement: isAwaited ? { wallUs, boot: node.bootCount } : null,
     });
@@ -163,6 +176,8 @@ export class Resubmissions implements Actor {
     };
     if (remaining.log.length > 0)
       operators.orderBy(operator, machine, GOVERNANCE_SUBMIT, { documents: remaining.log.shift()! }, next);
+    else if (remaining.rulings.length > 0)
+      operators.orderBy(operator, machine, RULE, { ruling: remaining.rulings.shift()! }, next);
     else if (remaining.entries.length > 0)
       operators.orderBy(operator, machine, LEDGER_RESUBMIT, { documents: remaining.entries.shift()! }, next);
     else if (remaining.statement !== null)
@@ -201,6 +216,7 @@ export class Resubmissions implements Actor {
 /** The messages that an operator has yet to send. */
 interface Remaining {
   readonly log: GovernanceDocument[][];
+  readonly rulings: Ruling[];
   readonly entries: LedgerDocument[][];
   readonly statement: Statement | null;
 }

@@ -1,16 +1,17 @@
 import type { LedgerDocument } from '../../../../core/economy/ledger/documents.ts';
 import type { Envelope } from '../../../../core/kernel/envelope.ts';
-import { POD_FOUND, POD_WRITTEN, REFUSED } from '../../../../core/schema/kinds.ts';
+import { ANSWER, POD_FOUND, POD_WRITTEN, REFUSED, RUN } from '../../../../core/schema/kinds.ts';
 import { codeOf } from '../../../../core/wording/reason.ts';
 import { WALL_EPOCH_US } from '../../../base/clocks.ts';
 import type { Machine } from '../../../world/machine.ts';
 import type { World } from '../../../world/world.ts';
 import { plansRestore, wasOnlyRestored, wasRestored } from '../../fault-model/history.ts';
-import { ALWAYS } from '../../fault-model/limits.ts';
+import { ALWAYS, NEWS_US } from '../../fault-model/limits.ts';
 import { wasMajorityReset } from '../../fault-model/orders.ts';
-import { isInService, isSettled } from '../../fault-model/settled.ts';
+import { isInService, isSettled, quietForUs } from '../../fault-model/settled.ts';
 import { Guarantee, type Sent } from '../../support/invariant.ts';
 import { writtenBy } from '../../support/written-records.ts';
+import { StoredTrust } from '../../trust/stored-trust.ts';
 import { keyHostsOf } from '../api-keys/revocation.ts';
 
 /** Checks what users get from a cluster whose hosts have all been restored from backups (R6.1-14). */
@@ -18,15 +19,17 @@ export class RollbackCheck extends Guarantee {
   readonly name = 'signed-entries-survive';
   readonly holds = ALWAYS;
   readonly promise =
-    'a restore of all hosts never lets a locked member read or write, the operators’ entries apply again once the cluster has settled, and only a restore or a reset closes a cluster';
-  readonly watches = { sent: [POD_FOUND, POD_WRITTEN, REFUSED], ticks: true } as const;
+    'a restore of all hosts never lets a locked member read or write, the operators’ entries, demotions and ends of peerings apply again once the cluster has settled, and only a restore or a reset closes a cluster';
+  readonly watches = { sent: [POD_FOUND, POD_WRITTEN, REFUSED, RUN, ANSWER], ticks: true } as const;
   /** When each entry that operators signed was first seen on a disk, by cluster and hash. */
   private readonly entries = new Map<number, Map<string, number>>();
+  private readonly trust = new StoredTrust();
 
   override onTick(world: World): void {
     if (!plansRestore(world)) return;
     for (const machine of world.own) {
       this.noteEntries(world, machine);
+      if (machine.adversary === null) this.trust.note(world, machine);
       if (isDue(world, machine)) this.checkEntries(world, machine);
     }
   }
@@ -62,10 +65,30 @@ export class RollbackCheck extends Guarantee {
 
   override onSent(world: World, envelope: Sent<RollbackCheck>): void {
     const gateway = world.machines.at(envelope.from);
-    if (gateway === undefined || envelope.from < 0 || envelope.to < world.machines.length) return;
-    if (gateway.adversary !== null) return;
+    if (gateway === undefined || envelope.from < 0 || gateway.adversary !== null) return;
+    if (envelope.kind === RUN || envelope.kind === ANSWER) return this.checkTrust(world, gateway, envelope);
+    if (envelope.to < world.machines.length) return;
     if (envelope.kind === REFUSED) this.checkRefusal(world, gateway, envelope);
     else if (areAllRestored(world, gateway)) this.checkLock(world, gateway, envelope.to);
+  }
+
+  /** Checks that no prompt goes to a demoted node, and no answer to a former partner. */
+  private checkTrust(world: World, sender: Machine, envelope: Sent<RollbackCheck>): void {
+    const receiver = world.machines[envelope.to];
+    if (receiver === undefined || !keepsAllDocuments(world, sender)) return;
+    const members = world.machines.filter(({ cluster }) => cluster === sender.cluster);
+    if (quietForUs(world, members) < NEWS_US) return;
+    this.checked++;
+    const { spec, diskLostUs } = sender;
+    this.trust.note(world, sender);
+    const ceiling = this.trust.ceilingOf(receiver.peer, diskLostUs);
+    if (envelope.kind === RUN && ceiling < envelope.body.minTrust)
+      this.violate(world, `${spec.name} sends a prompt to the demoted ${receiver.spec.name} after a restore`);
+    if (
+      envelope.kind === ANSWER &&
+      this.trust.hasEnded(world, spec.cluster, receiver.spec.cluster, diskLostUs)
+    )
+      this.violate(world, `${spec.name} serves the former partner ${receiver.spec.cluster} after a restore`);
   }
 
   private checkLock(world: World, gateway: Machine, person: number): void {
@@ -100,11 +123,14 @@ function areAllRestored(world: World, machine: Machine): boolean {
   );
 }
 
-/** Under governance, an entry may be only in the key folder of an operator who has been removed. */
+/** Under governance, a document may be only in the key folder of an operator who has been removed. */
+function keepsAllDocuments(world: World, machine: Machine): boolean {
+  return areAllRestored(world, machine) && world.scenario.clusters[machine.cluster].governance === undefined;
+}
+
 function isDue(world: World, machine: Machine): boolean {
   const { cluster } = machine;
-  if (!areAllRestored(world, machine) || world.scenario.clusters[cluster].governance !== undefined)
-    return false;
+  if (!keepsAllDocuments(world, machine)) return false;
   const isServing = world.machines.every((one) => one.cluster !== cluster || isInService(world, one));
   return isServing && isSettled(world, cluster, world.nowUs);
 }

@@ -2,8 +2,12 @@ import { expect } from 'chai';
 import { SECOND_US } from '../../../../core/kernel/time.ts';
 import { markWriteOf } from '../../../../core/rollback/mark.ts';
 import { drawSoleHostRestore } from '../../../../sim/generators/pods/sole-host-restores.ts';
+import { KeptTrust } from '../../../../sim/people/operators/kept-trust.ts';
 import { loadScenario } from '../../../../sim/run/load.ts';
-import { Simulation } from '../../../../sim/run/simulate.ts';
+import { simulate, Simulation } from '../../../../sim/run/simulate.ts';
+import { Campaign, runSeed } from '../../../../sim/fuzz/fuzz.ts';
+import { itLong } from '../../../support/long.ts';
+import { testSeed } from '../../../support/seeds.ts';
 
 const base = loadScenario('test/fuzz/sole-host.yaml');
 
@@ -64,5 +68,34 @@ describe('a simulated restore of a sole host', () => {
       Array.from({ length: 20 }, (_, seed) => drawSoleHostRestore(scenario, seed).faults).flat().length;
     expect(countRestores(base)).to.be.within(3, 15);
     expect(countRestores(loadScenario('scenarios/own-data.yaml'))).to.equal(0);
+  });
+});
+
+describe('a simulated restore of a cluster that had demoted a node and ended a peering', () => {
+  const scenario = loadScenario('test/fuzz/cluster-restored.yaml');
+
+  it('R6.1-14: violates no invariant, and serves the cluster’s own members again', () => {
+    const simulation = simulate(scenario);
+    expect(violatedIn(simulation)).to.deep.equal([]);
+    expect(simulation.summary().requests.servedBy.cluster).to.be.above(10);
+  });
+
+  itLong('R6.1-14: keeps them in force under random faults', () => {
+    const campaign = new Campaign(scenario.name);
+    for (let seed = 1; seed <= 60; seed++) campaign.add(runSeed(scenario, testSeed(seed)));
+    expect(campaign.findings).to.deep.equal([]);
+    expect(campaign.guarantees['signed-entries-survive']).to.be.above(0);
+  });
+
+  it('violates a guarantee for each of the two, if the operators do not resubmit them', () => {
+    const { resubmit } = KeptTrust.prototype;
+    KeptTrust.prototype.resubmit = () => [];
+    try {
+      expect(simulate(scenario).verdict().reasons.join('\n'))
+        .to.match(/signed-entries-survive.* sends a prompt to the demoted lab\/gpu-1/)
+        .and.match(/signed-entries-survive.* serves the former partner town/);
+    } finally {
+      KeptTrust.prototype.resubmit = resubmit;
+    }
   });
 });
