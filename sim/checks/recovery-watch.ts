@@ -1,4 +1,4 @@
-import { DEADLINE_EXCEEDED, OK, OVERLOADED } from '../../core/schema/outcomes.ts';
+import { DEADLINE_EXCEEDED, NOT_READY, OK, OVERLOADED } from '../../core/schema/outcomes.ts';
 import { onceSettled, NEWS_US } from '../invariants/fault-model/limits.ts';
 import { conditionsOf, type Condition } from './recovery-conditions.ts';
 import { isCovered } from '../invariants/support/invariant.ts';
@@ -11,7 +11,7 @@ import type { World } from '../world/world.ts';
 import { flatMap } from '../invariants/support/lists.ts';
 import { AGENT_BEGUN } from '../../core/schema/agent-plan.ts';
 import { isMember, canAnswerPromptly } from '../invariants/fault-model/recovery.ts';
-import { hadOrder } from '../invariants/fault-model/orders.ts';
+import { hadOrder, wasMajorityReset } from '../invariants/fault-model/orders.ts';
 
 const BUSY: readonly number[] = [OVERLOADED, DEADLINE_EXCEEDED];
 
@@ -128,6 +128,10 @@ export class RecoveryWatch {
     );
     const wasChanged = (one: Machine): boolean => hadOrder(world, one, ['join', 'leave'], lastUs - NEWS_US);
     if (middlemen.some(wasChanged)) return [];
+    // The operators took their step only as the probes ended, so the cluster rightly refused them. It must still open.
+    const wasClosed = asked.length > 0 && asked.every(({ code }) => code === NOT_READY);
+    const isOpen = asked.every((request) => world.users.gatewayOf(request).node.config.isClosed !== true);
+    if (wasClosed && isOpen && wasMajorityReset(world, own[0].cluster, lastUs - NEWS_US)) return [];
     // An overload error is acceptable if other requests are being served.
     const isBusy = asked.length > 0 && asked.every(({ code }) => BUSY.includes(code));
     if (isBusy && isServed(world, asked[0])) return [];

@@ -31,6 +31,6 @@ export function hasPeeringOrder({ scenario }: World, cluster: string): boolean {
 }
 
 /** Returns true if an operator has reset a cluster's majority. Its hosts then go on without what absent hosts know (R6.1-11). */
-export function wasMajorityReset({ orders }: World, cluster: number): boolean {
-  return orders.majorityResets.clusters.has(cluster);
+export function wasMajorityReset({ orders }: World, cluster: number, sinceUs = 0): boolean {
+  return (orders.majorityResets.clusters.get(cluster) ?? -Infinity) >= sinceUs;
 }

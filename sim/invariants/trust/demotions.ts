@@ -56,12 +56,14 @@ export class DemotionCheck extends Guarantee {
     if (!isHonest(machine)) return;
     this.checkStored(world, machine);
     if (kind !== RULE && !mustListen(world, machine, world.machines[from])) return;
+    // A removed operator may try to resubmit another's ruling.
+    if (kind === RULE && !isInOffice(world, machine, from)) return;
     const latestWallUs = world.stepper.clockOf(machine).wallUs + SKEW_US;
     for (const ruling of rulings) {
       const genuine = this.signed.get(ruling.signature);
       if (genuine === undefined || !isSame(genuine, ruling)) continue;
       const [subject, issuer] = [ruling.subject, ruling.issuer].map((one) => ownPeerOf(world, machine, one));
-      if (ruling.wallUs <= latestWallUs && isInOffice(world, machine, ruling))
+      if (ruling.wallUs <= latestWallUs && isInOffice(world, machine, ruling.issuer))
         this.received.of(machine).set(ruling.signature, { ...ruling, subject, issuer });
     }
   }
@@ -137,8 +139,8 @@ function mustListen(world: World, machine: Machine, sender: Machine | undefined)
   );
 }
 
-function isInOffice(world: World, machine: Machine, { issuer }: Ruling): boolean {
-  const id = world.identities.idOf(issuer);
+function isInOffice(world: World, machine: Machine, key: number): boolean {
+  const id = world.identities.idOf(key);
   return presentTimes(world, machine).every((at) => termAt(world, machine, at).operators.includes(id));
 }
 

@@ -17,8 +17,8 @@ const POLL_US = 3 * SECOND_US;
 const PATIENCE = 3;
 
 export class MajorityResets implements Actor {
-  /** The clusters in which the order has been given. */
-  readonly clusters = new Set<number>();
+  /** The clusters in which the order has been given, each with the time of its latest order. */
+  readonly clusters = new Map<number, number>();
   private readonly world: World;
   /** The number of consecutive polls that advised a reset, by cluster. */
   private readonly advised = new Map<number, number>();
@@ -38,7 +38,7 @@ export class MajorityResets implements Actor {
 
   order(machine: Machine): void {
     const order: ResetMajority = { isPreview: false };
-    this.clusters.add(machine.cluster);
+    this.clusters.set(machine.cluster, this.world.nowUs);
     this.world.orders.resubmissions.onReset(machine);
     this.world.operators.orderLocally(machine, RESET_MAJORITY, order);
   }

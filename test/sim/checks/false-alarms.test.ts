@@ -4,7 +4,8 @@ import { conditionsOf } from '../../../sim/checks/recovery-conditions.ts';
 import { pendingPolicies } from '../../../sim/checks/unmet-pods.ts';
 import { writtenRulings } from '../../../sim/invariants/fault-model/written-rulings.ts';
 import { writtenBy } from '../../../sim/invariants/support/written-records.ts';
-import { loadScenarioText } from '../../../sim/run/load.ts';
+import { runSeed } from '../../../sim/fuzz/fuzz.ts';
+import { loadScenario, loadScenarioText } from '../../../sim/run/load.ts';
 import { simulate } from '../../../sim/run/simulate.ts';
 import type { ResolvedScenario } from '../../../sim/scenario/resolved.ts';
 import type { Watcher } from '../../../sim/world/watcher.ts';
@@ -199,5 +200,29 @@ parameters: { maxPodRequests: 2, podWindowBytes: 150000000 }`),
     const check = simulation.checker.invariants.find(({ name }) => name === 'pod-transfer-timeouts')!;
     expect(check.checked).to.be.above(0);
     expect(simulation.checker.breaches()).to.deep.equal([]);
+  });
+});
+
+describe('checks after a restore', () => {
+  it('expect no node to take a ruling from a removed operator', () => {
+    const scenario = load(`
+seed: 1084160
+duration: 21s
+clusters:
+  lab:
+    region: eu/de
+    operators: { count: 2, term: 60min, renewBefore: 3590s }
+    nodes: { office: { types: [index] }, gpu: { types: [compute], gpuMemory: 24GB, count: 2 } }
+    governance:
+      tracks: { membership: { discussion: 2.25s, ballot: 3s } }
+      proposals: [{ at: 6.001s, threshold: 2 }, { at: 9.409s, remove: 2 }, { at: 11.385s, requireAudits: true }]
+orders: [{ at: 14s, demote: { nodes: lab/gpu-1, to: experimental } }]
+faults: [{ at: 1s, for: 15s, restore: lab/office-1 }]`);
+    expect(simulate(scenario).checker.breaches()).to.deep.equal([]);
+  });
+
+  it('expect no answer to probes that precede the reset for which a restored host waits', () => {
+    const { verdict, reasons } = runSeed(loadScenario('test/fuzz/cluster-restored.yaml'), 1084001);
+    expect({ verdict, reasons }).to.deep.equal({ verdict: 'pass', reasons: [] });
   });
 });
