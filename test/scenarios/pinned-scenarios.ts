@@ -42,7 +42,7 @@ export const PINNED: Readonly<Record<string, { digest: string; verdict: string }
   'rolling-restart.yaml': { digest: 'f63d61add392db29', verdict: 'pass' },
   'seat-recalled.yaml': { digest: '06f14cc629ac4d79', verdict: 'pass' },
   'serving.yaml': { digest: '70693aae37c8440f', verdict: 'pass' },
-  'signed-boards.yaml': { digest: '9cf26abbb2c02a87', verdict: 'pass' },
+  'signed-boards.yaml': { digest: 'd6aed8c5c1dc4801', verdict: 'pass' },
   'slow-bridge.yaml': { digest: 'e62887a43c57e500', verdict: 'pass' },
   'small-world.yaml': { digest: '269bd2507517803a', verdict: 'pass' },
   'streaming.yaml': { digest: '10d0c2942fa89e3e', verdict: 'pass' },
