@@ -109,6 +109,6 @@ function describeLostMajority({ hosts, awaited }: LostMajority): string {
   const remedy =
     awaited.length > 0
       ? `you start ${awaited.join(', ')}`
-      : 'you run `watershed node reset-majority DIR` on a remaining host, which may undo recent changes';
+      : 'you run `watershed node reset-majority DIR` on a remaining host, which voids earlier grants or API keys, and closes the cluster until every operator has run a command';
   return `leaves the ${hosts} without a majority, so ${WITHOUT_MAJORITY[hosts]} until ${remedy}.`;
 }

@@ -122,7 +122,10 @@ export function reportDamage({ condition, lostFiles, summary, hasLostRecords, is
 /** Explains what happens when the restored node starts. */
 export function reportAccess({ hosts, summary }: Opened, isVoided: boolean): void {
   if (hosts > 1) printLine('The node asks the other pod hosts for later deletions before it serves any pod.');
-  const cause = hosts === 1 ? 'this is the only pod host, so' : 'unless another node still has them,';
+  const cause =
+    hosts === 1
+      ? 'it lists no other pod host, so unless one was added since,'
+      : 'unless another node still has them,';
   printError(
     `warning: the backup is from ${describeArchiveDate(summary?.createdMs)}, and ${cause} later files are lost. Tell the members.`,
   );
@@ -130,7 +133,7 @@ export function reportAccess({ hosts, summary }: Opened, isVoided: boolean): voi
     printLine('Earlier grants and API keys are void. Owners can read their pods, and must share them again.');
   const voiding = isVoided ? '' : 'voids earlier grants and API keys, and ';
   printLine(
-    `${hosts === 1 ? 'The' : 'If no other node can complete its records, the'} node ${voiding}serves no members until every operator has run a command, such as \`watershed ledger accounts\`. That resubmits the decisions and ledger entries in their key folders.`,
+    `Start the cluster's other nodes first, if it has any. If none can complete its records, this node ${voiding}serves no members until every operator has run a command, such as \`watershed ledger accounts\`. That resubmits the decisions and ledger entries in their key folders.`,
   );
 }
 

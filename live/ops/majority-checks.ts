@@ -42,7 +42,7 @@ export function* checkMajorities(view: ClusterView, names: Names, folder: string
     ? 'Too many hosts have lost their records or left.'
     : `This node gets no records from ${awaited}.`;
   const start = needsReset
-    ? 'Start every host that still exists.'
+    ? 'Start every host that still exists and was not removed.'
     : `Start ${awaited}, or restore the connection.`;
   const remedy = `${start} ${NEXT_STEP} continue only if the missing disks are permanently lost. ${adviseReset(folder)}`;
   const explain = (effect: string, { silent, lost }: Shortfall, make = error): Problem => {
