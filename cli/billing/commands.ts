@@ -309,6 +309,15 @@ function addLedgerCommands(program: CliCommand): void {
     .jsonOption('list the entries as JSON')
     .examples('ledger reverse', 'ledger reverse "$ENTRY_ID" --reason "wrong amount"')
     .action(operatorAction(async () => (await import('./ledger-reverse.ts')).reverseEntry));
+  add(
+    'resubmit',
+    'Count a payment that a restore has lost',
+    'Your key folder holds back a lost payment or expense if a newer entry may be the same bank transfer.',
+  )
+    .argument('<entries...>', 'ids of the lost entries, from the warnings')
+    .option('--drop', 'leave them out of the ledger instead')
+    .examples('ledger resubmit "$ENTRY_ID"', 'ledger resubmit "$ENTRY_ID" --drop')
+    .action(operatorAction(async () => (await import('./ledger-resubmit.ts')).resubmitHeld));
   add('sign', 'Co-sign an entry that needs several operators')
     .argument('<file>', "file that another operator's ledger command wrote")
     .yesOption()

@@ -1,8 +1,6 @@
 /** The rules by which two ledger entries describe the same bank transfer. */
 import type { LedgerDocument, LedgerEntry } from '../../core/economy/ledger/documents.ts';
-import type { Ids } from '../../core/kernel/peers.ts';
 import { DAY_US } from '../../formats/csv/timestamps.ts';
-import { formatAmount } from './amount-text.ts';
 import { isSameText } from './name-matching.ts';
 
 export const IMPORT_REFERENCE = 'bank import';
@@ -35,29 +33,30 @@ export function isSameDay(one: BankLine, other: BankLine): boolean {
   return Math.floor(one.wallUs / DAY_US) === Math.floor(other.wallUs / DAY_US);
 }
 
-/** Returns true if two entries, which were made without knowing of each other, probably describe one bank transfer. */
-export function isRepeatOf(later: BankEntry, earlier: BankEntry): boolean {
+/** Returns true if two entries, which were made without knowing of each other, may describe one bank transfer. */
+export function mayBeSameTransfer(later: BankEntry, earlier: BankEntry): boolean {
   if (later.micros !== earlier.micros || later.subscriber !== earlier.subscriber) return false;
   if (later.kind !== earlier.kind || !isSameText(payeeOf(later), payeeOf(earlier))) return false;
-  if (isImported(later)) return !isImported(earlier) && isNear(earlier.wallUs, later.wallUs);
-  if (isSameDay(later, earlier)) return true;
-  // An entry without `--on` has the time at which it was typed.
-  if (later.wallUs % DAY_US === 0) return false;
-  return isImported(earlier)
-    ? isNear(later.wallUs, earlier.wallUs)
-    : isSameText(later.reference, earlier.reference);
+  // Two imports of one transfer give the same entry.
+  if (isImported(later) && isImported(earlier)) return false;
+  if (!hasBankDate(later)) return true;
+  if (isImported(later) || !hasBankDate(earlier)) return isNear(earlier.wallUs, later.wallUs);
+  return Math.abs(later.wallUs - earlier.wallUs) <= MANUAL_BEFORE_US;
+}
+
+/** Returns true if the later entry would not have been made, had the ledger had the earlier one. */
+export function isSameTransfer(later: BankEntry, earlier: BankEntry): boolean {
+  if (!mayBeSameTransfer(later, earlier)) return false;
+  if (isImported(later)) return true;
+  const hasSameReference = later.reference !== '' && isSameText(later.reference, earlier.reference);
+  return hasSameReference && isSameDay(later, earlier);
+}
+
+/** An entry without `--on` has the time at which it was typed. */
+function hasBankDate(entry: BankLine): boolean {
+  return isImported(entry) || entry.wallUs % DAY_US === 0;
 }
 
 function payeeOf(entry: BankEntry): string {
   return entry.kind === 'spending' ? entry.payee.toLowerCase() : '';
-}
-
-/** Describes an entry well enough to enter it again. */
-export function describeBankEntry(ids: Ids, entry: BankEntry): string {
-  const { kind, micros, subscriber, wallUs, reference } = entry;
-  const party =
-    subscriber === null ? `"${(entry as LedgerEntry<'spending'>).payee}"` : ids.idOf(subscriber).slice(0, 8);
-  const day = new Date(wallUs / 1_000).toISOString().slice(0, 10);
-  const what = `${kind === 'payment' ? kind : 'expense'} of ${formatAmount(micros, '')} for ${party} on ${day}`;
-  return reference === '' ? what : `${what}, with the reference "${reference}"`;
 }

@@ -1,6 +1,6 @@
 /** Compares an operator's key folder with a node, and stores what the folder lacks. */
 import { renameSync } from 'node:fs';
-import type { LedgerDocument } from '../../../core/economy/ledger/documents.ts';
+import { entriesOf, type LedgerDocument } from '../../../core/economy/ledger/documents.ts';
 import type { GovernanceDocument } from '../../../core/governance/documents/documents.ts';
 import { nameOfDocument } from '../../../core/governance/log/archive.ts';
 import type { Identity, LiveIds } from '../../base/identity.ts';
@@ -9,12 +9,13 @@ import { groupOf, groupSumsOf, sumOf, type KeptDifference, type NamedEntry } fro
 import { CallFailed } from '../caller.ts';
 import type { DecisionLog } from '../decision-log.ts';
 import { readLedgerDocument } from '../ledger-client.ts';
-import { describeBankEntry, isBankEntry } from '../repeated-payments.ts';
 import { readKeptState, updateKeptState, type KeptState } from './completeness.ts';
-import { findClearedMemos, findRepeats, keptLedgerOf, namedEntryOf } from './kept-ledger.ts';
-import { KeptLines } from './kept-lines.ts';
+import { findClearedMemos, keptLedgerOf, namedEntryOf } from './kept-ledger.ts';
+import type { KeptLines } from './kept-lines.ts';
 import { documentsOfLog, keepLog, logFileOf, readKeptLog } from './kept-log.ts';
+import { findRepeats, KeptRepeats, type Repeat } from './kept-repeats.ts';
 import { KeptTrust } from './kept-trust.ts';
+import { describeRepeat } from './repeat-text.ts';
 
 export interface OperatorFolder {
   readonly folder: string;
@@ -112,26 +113,40 @@ export class FolderSync {
     const lacking = difference.groups.length === 0 ? [] : this.merge(difference, added);
     if (this.state.completeAfterWallUs === null && (rollback?.state ?? 'open') === 'open')
       this.updateState({ completeAfterWallUs: rollback?.wallUs ?? 0 });
-    return rollback === null || lacking.length === 0 ? lacking : this.setRepeatedAside(lacking, added);
+    return rollback === null ? lacking : this.holdRepeats(lacking, added);
   }
 
-  /** Moves the lost entries that another operator has entered again to a file of their own. Returns the others. */
-  private setRepeatedAside(
-    lacking: readonly LedgerDocument[],
-    added: readonly NamedEntry[],
-  ): LedgerDocument[] {
+  /** Holds back the lost entries that another operator may have entered again. Returns the others. */
+  private holdRepeats(lacking: LedgerDocument[], added: readonly NamedEntry[]): LedgerDocument[] {
     const { ids, operator } = this;
-    const repeats = findRepeats(ids, lacking, this.parse(added.map(({ name, entry }) => [name, entry])));
-    const aside = [...repeats.keys()].map((one) => namedEntryOf(ids, one));
+    const kept = new KeptRepeats(operator.folder, this.genesis, ids);
+    const lost = new Map(lacking.map((one) => [namedEntryOf(ids, one).name, one]));
+    const earlier = kept.read();
+    const returned = earlier.filter(({ name }) => this.entries.has(name) && !lost.has(name));
+    for (const { name } of earlier) lost.delete(name);
+    const newer = lost.size === 0 ? [] : this.parse(added.map(({ name, entry }) => [name, entry]));
+    const found = findRepeats(ids, [...lost.values()], newer);
+    for (const { name } of found) lost.delete(name);
     this.write(() => {
-      new KeptLines(operator.folder, this.genesis, 'repeated.jsonl').add(aside);
-      this.ledger.drop(new Set(aside.map(({ name }) => name)));
+      kept.forget(returned);
+      kept.hold(found);
     });
-    for (const [lost, repeat] of repeats)
-      operator.warn(
-        `not resubmitted: the ${describeBankEntry(ids, lost)}. The newer entry ${namedEntryOf(ids, repeat).name.slice(0, 8)} seems to repeat it. If these were two bank transfers, enter this one again with --on and a reference of its own`,
-      );
-    return lacking.filter((one) => !isBankEntry(one) || !repeats.has(one));
+    this.reportRepeats([...earlier.filter((one) => !returned.includes(one)), ...found], found);
+    return [...lost.values()];
+  }
+
+  /** Repeats each open question until it is answered. Reversing the newer entry opens it again. */
+  private reportRepeats(held: readonly Repeat[], found: readonly Repeat[]): void {
+    if (held.length === 0) return;
+    const { ids, operator } = this;
+    const memos = this.listMemos();
+    const reversed = new Set(entriesOf(memos, 'reversal').map(({ entry }) => entry));
+    for (const repeat of held) {
+      const isReversed = reversed.has(namedEntryOf(ids, repeat.newer).name);
+      const text = describeRepeat(ids, repeat, isReversed, memos);
+      if (repeat.answer === null || (repeat.answer === 'same' && isReversed)) operator.warn(text);
+      else if (found.includes(repeat)) operator.note(text);
+    }
   }
 
   /** Memos with names do not count, because the folder drops them once they are cleared. */
@@ -157,9 +172,12 @@ export class FolderSync {
   }
 
   private findCleared(): string[] {
-    // Most entries are payments, which need not be parsed.
-    const others = [...this.entries].filter(([, entry]) => !fieldsOf(entry, 'entry')['payment']);
-    return findClearedMemos(this.parse(others)).map((memo) => namedEntryOf(this.ids, memo).name);
+    return findClearedMemos(this.listMemos()).map((memo) => namedEntryOf(this.ids, memo).name);
+  }
+
+  /** Returns the entries other than payments. Most entries are payments, which need not be parsed. */
+  private listMemos(): LedgerDocument[] {
+    return this.parse([...this.entries].filter(([, entry]) => !fieldsOf(entry, 'entry')['payment']));
   }
 
   private parse(entries: readonly (readonly [name: string, entry: unknown])[]): LedgerDocument[] {

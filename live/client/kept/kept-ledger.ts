@@ -9,7 +9,6 @@ import { nameOfDocument } from '../../../core/economy/ledger/names.ts';
 import type { LiveIds } from '../../base/identity.ts';
 import { toJson } from '../../base/json-shape.ts';
 import type { NamedEntry } from '../../base/name-sums.ts';
-import { isBankEntry, isRepeatOf, type BankEntry } from '../repeated-payments.ts';
 import { KeptLines } from './kept-lines.ts';
 
 export function keptLedgerOf(folder: string, genesis: string): KeptLines {
@@ -34,27 +33,6 @@ export function findClearedMemos(memos: readonly LedgerDocument[]): LedgerDocume
   for (const { account, name } of cleared) raise(byName, name, byAccount.get(account)!);
   const invitations = entriesOf(memos, 'invitation');
   return [...cleared, ...invitations.filter(({ invitee, wallUs }) => wallUs < (byName.get(invitee) ?? 0))];
-}
-
-/**
- * Pairs lost payments and expenses with the new entries that repeat them. Operators may have entered them again while the
- * cluster lacked them. Reversed entries are left out.
- */
-export function findRepeats(
-  ids: LiveIds,
-  lost: readonly LedgerDocument[],
-  added: readonly LedgerDocument[],
-): Map<BankEntry, BankEntry> {
-  const reversed = new Set(entriesOf([...lost, ...added], 'reversal').map(({ entry }) => entry));
-  const inForce = (documents: readonly LedgerDocument[]): BankEntry[] =>
-    documents.filter(isBankEntry).filter((one) => !reversed.has(nameOfDocument(ids, one)));
-  const unpaired = inForce(added);
-  const repeats = new Map<BankEntry, BankEntry>();
-  for (const entry of inForce(lost)) {
-    const place = unpaired.findIndex((later) => isRepeatOf(later, entry));
-    if (place >= 0) repeats.set(entry, unpaired.splice(place, 1)[0]);
-  }
-  return repeats;
 }
 
 function raise(dates: Map<string, number>, key: string, wallUs: number): void {

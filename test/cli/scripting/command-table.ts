@@ -87,6 +87,7 @@ const TABLE: readonly Classified[] = [
       'ledger tariff': '--fixed 1EUR',
       'ledger pay': 'Ann 1EUR',
       'ledger spend': '1EUR operations --to Bo',
+      'ledger resubmit': 'abcd',
       'ledger sign': '~/agent.json',
     },
   },

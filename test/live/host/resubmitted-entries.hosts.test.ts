@@ -153,48 +153,6 @@ describe("R6.1-14: operators' key folders, when a sole host is restored", functi
   });
 });
 
-describe('R6.1-14: a late operator', function () {
-  this.timeout(180_000);
-  let hosts: Hosts;
-  before(() => void (hosts = new Hosts()));
-  after(() => hosts.close());
-
-  it('does not resubmit the payments that another operator has entered again', async () => {
-    const pilot = await RestoredHost.found(hosts, 'town', 2);
-    const [ann, bo] = pilot.keys;
-    await pilot.operate(ann, 'ledger', 'tariff', '--fixed', '0EUR');
-    const uma = await pilot.subscribe(hosts.key('uma'));
-    const pay = (key: string, words: string): Promise<Ran> =>
-      pilot.operate(key, 'ledger', 'pay', uma, ...words.split(' '));
-    await pilot.backUp();
-    for (const words of [
-      '1EUR --reference one',
-      '2EUR',
-      '4EUR --reference four --on 2020-01-01',
-      '8EUR --on 2020-01-01',
-    ])
-      await pay(bo, words);
-    await pilot.loseAndRestore();
-    await pilot.operate(ann, 'ledger', 'accounts');
-    await must('node', 'acknowledge-restore', pilot.host.folder, '--yes');
-    for (const words of [
-      '1EUR --reference one',
-      '2EUR',
-      '4EUR --reference other --on 2020-01-01',
-      '8EUR --on 2020-02-01',
-    ])
-      await pay(ann, words);
-
-    const { output } = await pilot.operate(bo, 'ledger', 'accounts');
-    expect(output.split('seems to repeat'), output).to.have.length(4);
-    expect(output).to.contain(
-      `payment of 4.00 for ${uma.slice(0, 8)} on 2020-01-01, with the reference "four"`,
-    );
-    expect(keptText(bo)).to.contain('"four"');
-    for (const key of [bo, ann]) expect((await accountOf(pilot, key, uma)).balanceMicros).to.equal(23e6);
-  });
-});
-
 describe('R6.1-14: one key in two clusters', function () {
   this.timeout(180_000);
   let hosts: Hosts;
