@@ -139,7 +139,8 @@ export function onPage(step: SettlementStep, held: AccountState, page: Settlemen
   }
   held.reading = null;
   if (number === 0) offer(step, held, reading.items.flat(), reading);
-  else if (page.statement !== null) verifyStatement(step, held, page.statement, reading);
+  else if (page.statement !== null && isOf(page.statement, held.account))
+    verifyStatement(step, held, page.statement, reading);
 }
 
 /** Returns true if this side has a matching unsettled entry. */

@@ -55,6 +55,14 @@ describe('a bridge that countersigns a statement', () => {
     expect(readStatement()).to.deep.equal(signing.statements[0]);
   });
 
+  it('signs no statement of another account', () => {
+    const { rig, offer, offering, signing } = startOffer();
+    offering.offer!.statement = { ...offering.offer!.statement, currency: 'KWD' };
+    rig.deliver(offer);
+    rig.pump();
+    expect(signing.statements).to.have.length(0);
+  });
+
   it('accepts the signer’s offer after another bridge has offered the same statement', () => {
     const { rig, offer, offering, signing, other } = startOffer();
     other.held.offer = structuredClone(offering.offer);
