@@ -310,9 +310,17 @@ function addLedgerCommands(program: CliCommand): void {
     .examples('ledger reverse', 'ledger reverse "$ENTRY_ID" --reason "wrong amount"')
     .action(operatorAction(async () => (await import('./ledger-reverse.ts')).reverseEntry));
   add(
+    'resume',
+    'Keep the books without a missing operator',
+    'After a restore, money can be entered only once every operator has resubmitted, or after this command.',
+  )
+    .yesOption()
+    .examples('ledger resume')
+    .action(operatorAction(async () => (await import('./incomplete-books.ts')).resumeBooks));
+  add(
     'resubmit',
-    'Count a payment that a restore has lost',
-    'Your key folder holds back a lost payment or expense if a newer entry may be the same bank transfer.',
+    'Count an entry that a restore has lost',
+    'Your key folder holds back a lost payment, expense, refund or transfer if a newer entry may repeat it.',
   )
     .argument('<entries...>', 'ids of the lost entries, from the warnings')
     .option('--drop', 'leave them out of the ledger instead')

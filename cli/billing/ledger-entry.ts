@@ -24,6 +24,8 @@ export interface Session extends NamedAccounts {
   readonly ledger: LedgerReport;
   readonly parameters: Parameters;
   readonly treasurer: Treasurer;
+  /** The operator's key folder. */
+  readonly folder: string;
   /** The names of present and removed nodes, by id. */
   readonly nodeNames: Readonly<Record<string, string | undefined>>;
   /** The cluster's gateways, starting with the chosen node if it is one. */
@@ -52,9 +54,19 @@ export async function withLedger(
     const names = namesOf(ledger, ids);
     const parameters = json['inForce'] as Parameters;
     const nodeNames = (json['names'] ?? {}) as Session['nodeNames'];
-    return (
-      (await act({ log, ids, names, nodeNames, caller, ledger, treasurer, gatewayUrls, parameters })) ?? 0
-    );
+    const session = {
+      log,
+      ids,
+      names,
+      nodeNames,
+      caller,
+      ledger,
+      treasurer,
+      folder,
+      gatewayUrls,
+      parameters,
+    };
+    return (await act(session)) ?? 0;
   } finally {
     caller.close();
   }

@@ -7,6 +7,7 @@ import { CallFailed } from '../../live/client/caller.ts';
 import { currencyOf } from '../../live/client/ledger-client.ts';
 import { DataError, quoted } from '../../formats/csv/data-error.ts';
 import { keyFolder, type ClusterOptions } from '../connection/cluster-client.ts';
+import { requireCompleteBooks } from './incomplete-books.ts';
 import { readInput } from '../terminal/files.ts';
 import { printError, printLine, printNote } from '../terminal/lines.ts';
 import { UsageError } from '../terminal/usage.ts';
@@ -139,7 +140,9 @@ function readFile(
   }
 }
 
-async function enterRows({ treasurer, ids }: Session, rows: readonly PlannedPayment[]): Promise<void> {
+async function enterRows(session: Session, rows: readonly PlannedPayment[]): Promise<void> {
+  const { treasurer, ids } = session;
+  await requireCompleteBooks(session, { kind: 'payment' });
   let shownMs = performance.now();
   for (let done = 0; done < rows.length; done += BATCH_ROWS) {
     const progress = `${done} of ${counted(rows.length, 'payment')}`;

@@ -3,7 +3,7 @@ import { nameOfDocument } from '../../core/economy/ledger/names.ts';
 import { rejection } from '../../live/client/caller.ts';
 import { KeptRepeats, type Repeat } from '../../live/client/kept/kept-repeats.ts';
 import { resubmitEntries } from '../../live/client/resubmission.ts';
-import { keyFolder, type ClusterOptions } from '../connection/cluster-client.ts';
+import type { ClusterOptions } from '../connection/cluster-client.ts';
 import { printLine } from '../terminal/lines.ts';
 import { UsageError } from '../terminal/usage.ts';
 import { printKnownEntry, withLedger, type Session } from './ledger-entry.ts';
@@ -17,8 +17,8 @@ const LEAST_LETTERS = 4;
 
 export function resubmitHeld(entries: readonly string[], options: ResubmitOptions): Promise<number> {
   return withLedger(options, async (session) => {
-    const { ledger, log, ids } = session;
-    const kept = new KeptRepeats(keyFolder(options, log.genesis.cluster), ledger.genesis, ids);
+    const { ledger, folder, ids } = session;
+    const kept = new KeptRepeats(folder, ledger.genesis, ids);
     const held = kept.read();
     const known = [...ledger.documents.keys(), ...held.map(({ name }) => name)];
     for (const name of new Set(entries.map((id) => findEntry(known, id)))) {

@@ -22,6 +22,7 @@ import { checkOutput, writeOutput } from '../terminal/files.ts';
 import { escapeControls, printLine } from '../terminal/lines.ts';
 import { UsageError } from '../terminal/usage.ts';
 import { checkSoleRefund, requireCredit } from './balances.ts';
+import { requireCompleteBooks } from './incomplete-books.ts';
 import { printKnownEntry, type OutOptions, type Session } from './ledger-entry.ts';
 import { describeDocument, entryId } from './ledger-format.ts';
 import { draftDefaultsOf, draftFileOf, findWaitingDraft, postDraft, readBoard } from './waiting-drafts.ts';
@@ -50,6 +51,7 @@ export async function signAndSubmit(
     return signDraft(session, waiting ?? { terms, endorsements: [] }, { ...options, force });
   }
   if (isKnown(session, wanted)) return null;
+  await requireCompleteBooks(session, wanted);
   const document = session.treasurer.sign(wanted);
   await options.confirm?.(document);
   await enter(session, document);
@@ -94,13 +96,14 @@ export async function signDraft(
 }
 
 /** Signs the draft of a ledger entry after checking it against the ledgers of all gateways, and enters it if it is complete. */
-export function cosignEntry(
+export async function cosignEntry(
   session: Session,
   draft: Draft,
   { confirm, store }: Pick<DraftSigning, 'confirm' | 'store'>,
 ): Promise<DraftOutcome> {
   const { log, ledger, caller } = session;
   const entry = draft.terms.entry!;
+  await requireCompleteBooks(session, entry);
   return cosignDraft(draft, {
     log,
     state: { ...clusterStateOf(log), wallUs: ledger.wallUs, ledger: ledgerStateOf(session) },

@@ -23,6 +23,8 @@ export interface KeptState {
   readonly completeAfterWallUs: number | null;
   /** The hashes of refused entries about which the operator has been warned. */
   readonly refused: readonly string[];
+  /** The date of the rollback after which this operator keeps the books without the missing operators, or null. */
+  readonly resumedWallUs: number | null;
 }
 
 /** A new key has signed nothing, so its folder is complete for every cluster. */
@@ -34,11 +36,12 @@ export function markNewKey(folder: string): void {
 export function readKeptState(folder: string, genesis: string): KeptState {
   const text = readKeptFile(keptFileOf(folder, genesis, STATE_FILE));
   const isNewKey = text === null && existsSync(join(folder, KEPT_FOLDER, NEW_KEY_FILE));
-  if (isNewKey) return { completeAfterWallUs: 0, refused: [] };
-  const { completeAfterWallUs, refused } = parseJsonLines(text ?? '')[0] ?? {};
+  if (isNewKey) return { completeAfterWallUs: 0, refused: [], resumedWallUs: null };
+  const { completeAfterWallUs, refused, resumedWallUs } = parseJsonLines(text ?? '')[0] ?? {};
   return {
     completeAfterWallUs: typeof completeAfterWallUs === 'number' ? completeAfterWallUs : null,
     refused: Array.isArray(refused) ? refused.map(String) : [],
+    resumedWallUs: typeof resumedWallUs === 'number' ? resumedWallUs : null,
   };
 }
 

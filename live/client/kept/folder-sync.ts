@@ -131,21 +131,20 @@ export class FolderSync {
       kept.forget(returned);
       kept.hold(found);
     });
-    this.reportRepeats([...earlier.filter((one) => !returned.includes(one)), ...found], found);
+    this.reportRepeats([...earlier.filter((one) => !returned.includes(one)), ...found]);
     return [...lost.values()];
   }
 
   /** Repeats each open question until it is answered. Reversing the newer entry opens it again. */
-  private reportRepeats(held: readonly Repeat[], found: readonly Repeat[]): void {
+  private reportRepeats(held: readonly Repeat[]): void {
     if (held.length === 0) return;
     const { ids, operator } = this;
     const memos = this.listMemos();
     const reversed = new Set(entriesOf(memos, 'reversal').map(({ entry }) => entry));
     for (const repeat of held) {
       const isReversed = reversed.has(namedEntryOf(ids, repeat.newer).name);
-      const text = describeRepeat(ids, repeat, isReversed, memos);
-      if (repeat.answer === null || (repeat.answer === 'same' && isReversed)) operator.warn(text);
-      else if (found.includes(repeat)) operator.note(text);
+      if (repeat.answer === null || (repeat.answer === 'same' && isReversed))
+        operator.warn(describeRepeat(ids, repeat, isReversed, memos));
     }
   }
 

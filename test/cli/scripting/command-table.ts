@@ -88,6 +88,7 @@ const TABLE: readonly Classified[] = [
       'ledger pay': 'Ann 1EUR',
       'ledger spend': '1EUR operations --to Bo',
       'ledger resubmit': 'abcd',
+      'ledger resume': '--yes',
       'ledger sign': '~/agent.json',
     },
   },

@@ -1,3 +1,5 @@
+import { writeFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { expect } from 'chai';
 import { cli, Hosts, must, type Ran } from '../hosts.ts';
 import { RestoredHost } from '../support/restored-host.ts';
@@ -7,12 +9,16 @@ const LOST = [
   '1EUR --reference one',
   '2EUR --reference x --on 2020-01-04',
   '4EUR --reference invoice-1',
-  '8EUR --on 2020-01-01',
+  '16EUR',
 ];
-/** An exact repeat, a repeat without the date, a second transfer on the same day, and the next month's payment. */
-const NEWER = ['1EUR --reference one', '2EUR', '4EUR --reference invoice-2', '8EUR --on 2020-02-01'];
+/** An exact repeat, a repeat without the date, and a second transfer on the same day. */
+const NEWER = ['1EUR --reference one', '2EUR', '4EUR --reference invoice-2'];
 
-describe('R6.1-14: payments that are entered while the operators who have the lost ones are away', function () {
+function entryIdIn({ output }: Ran): string {
+  return /ledger reverse (\w+)/.exec(output)![1];
+}
+
+describe('R6.1-14: the books of a restored cluster, while the operators who have its lost entries are away', function () {
   this.timeout(180_000).bail(true);
   const hosts = new Hosts();
   let pilot: RestoredHost;
@@ -21,23 +27,24 @@ describe('R6.1-14: payments that are entered while the operators who have the lo
   let cy: string;
   let lost: string[];
   let newer: string[];
+  let refund: string;
   after(() => hosts.close());
 
   const ledger = (key: string, ...words: string[]): Promise<Ran> => pilot.operate(key, 'ledger', ...words);
 
+  const attempt = (key: string, ...words: string[]): Promise<Ran> =>
+    cli('ledger', ...words, '--key', key, ...pilot.host.gateway);
+
   async function payAll(key: string, payments: readonly string[]): Promise<string[]> {
     const ids: string[] = [];
-    for (const words of payments)
-      ids.push(
-        /ledger reverse (\w+)/.exec((await ledger(key, 'pay', 'Uma', ...words.split(' '))).output)![1],
-      );
+    for (const words of payments) ids.push(entryIdIn(await ledger(key, 'pay', 'Uma', ...words.split(' '))));
     return ids;
   }
 
   /** Returns the balance in euros, and the lost entries about which the command asks. */
   async function look(key: string): Promise<{ balance: number; asked: string[] }> {
     const { out, output } = await ledger(key, 'accounts', '--json');
-    const asked = [...output.matchAll(/resubmit (\w+)`\. If (?:it|not)/g)].map(([, id]) => id);
+    const asked = [...output.matchAll(/resubmit (\w+)`/g)].map(([, id]) => id);
     return { balance: JSON.parse(out).accounts[0].balanceMicros / 1e6, asked: asked.sort() };
   }
 
@@ -46,17 +53,38 @@ describe('R6.1-14: payments that are entered while the operators who have the lo
     [ann, bo, cy] = pilot.keys;
     await ledger(ann, 'tariff', '--fixed', '0EUR');
     await ledger(ann, 'name', await pilot.subscribe(hosts.key('uma')), 'Uma');
+    await payAll(ann, ['64EUR']);
     await pilot.backUp();
     lost = await payAll(bo, LOST);
+    refund = entryIdIn(await ledger(bo, 'refund', 'Uma', '32EUR', '--yes'));
     await ledger(cy, 'accounts');
     await pilot.loseAndRestore();
     await ledger(ann, 'accounts');
     await must('node', 'acknowledge-restore', pilot.host.folder, '--yes');
-    newer = await payAll(ann, NEWER);
   });
 
-  it('counts the clear cases, and asks about the others with every command', async () => {
-    const expected = { balance: 1 + 2 + 4 + 16, asked: [lost[1], lost[2]].sort() };
+  it('refuses to move money until an operator resumes the bookkeeping', async () => {
+    const statement = join(hosts.root, 'bank.csv');
+    writeFileSync(statement, 'Date,Name,Amount\n2020-01-04,Uma,2.00\n');
+    for (const words of [
+      ['pay', 'Uma', '2EUR'],
+      ['import', statement, '--enter'],
+      ['spend', '5EUR', 'operations', '--to', 'City Power'],
+      ['refund', 'Uma', '--yes'],
+    ]) {
+      const { code, output } = await attempt(ann, ...words);
+      expect(code, output).to.equal(1);
+      expect(output).to.contain('watershed ledger resume');
+    }
+    expect((await attempt(ann, 'resume')).code).to.equal(64);
+    expect(await look(ann)).to.deep.equal({ balance: 64, asked: [] });
+    await ledger(ann, 'resume', '--yes');
+    newer = await payAll(ann, NEWER);
+    await ledger(ann, 'refund', 'Uma', '32EUR', '--yes');
+  });
+
+  it('resubmits the entries that nothing repeats, and asks about the others with every command', async () => {
+    const expected = { balance: 32 + 1 + 2 + 4 + 16, asked: [...lost.slice(0, 3), refund].sort() };
     for (const key of [bo, bo, cy]) expect(await look(key)).to.deep.equal(expected);
     expect((await ledger(bo, 'accounts')).output)
       .to.contain('payment of 4.00 for Uma')
@@ -64,35 +92,35 @@ describe('R6.1-14: payments that are entered while the operators who have the lo
       .and.contain('"invoice-2"');
   });
 
-  it('counts a second transfer once, although two operators give that answer', async () => {
-    for (const key of [bo, cy]) await ledger(key, 'resubmit', lost[2]);
-    for (const key of [bo, cy]) expect(await look(key)).to.deep.equal({ balance: 27, asked: [lost[1]] });
+  it('stops asking about repeats', async () => {
+    await ledger(bo, 'resubmit', lost[0], lost[1], refund, '--drop');
+    expect(await look(bo)).to.deep.equal({ balance: 55, asked: [lost[2]] });
   });
 
-  it('stops asking about a repeat', async () => {
-    await ledger(bo, 'resubmit', lost[1], '--drop');
-    expect(await look(bo)).to.deep.equal({ balance: 27, asked: [] });
+  it('counts a second transfer once, although two operators give that answer', async () => {
+    for (const key of [bo, cy]) await ledger(key, 'resubmit', lost[2]);
+    expect(await look(bo)).to.deep.equal({ balance: 59, asked: [] });
+    expect((await look(cy)).asked).not.to.include(lost[2]);
   });
 
   it('asks again if the newer entry is reversed', async () => {
     for (const id of newer.slice(0, 2)) await ledger(ann, 'reverse', id);
-    expect(await look(bo)).to.deep.equal({ balance: 24, asked: [lost[0], lost[1]].sort() });
+    expect(await look(bo)).to.deep.equal({ balance: 56, asked: [lost[0], lost[1]].sort() });
     await ledger(bo, 'resubmit', lost[0]);
     await ledger(bo, 'resubmit', lost[1], '--drop');
-    expect(await look(bo)).to.deep.equal({ balance: 25, asked: [] });
+    expect(await look(bo)).to.deep.equal({ balance: 57, asked: [] });
   });
 
   it('refuses an unknown id, and to drop an entry that counts', async () => {
     for (const words of [['zzzz'], [lost[0], '--drop']])
-      expect((await cli('ledger', 'resubmit', ...words, '--key', bo, ...pilot.host.gateway)).code).to.equal(
-        64,
-      );
+      expect((await attempt(bo, 'resubmit', ...words)).code).to.equal(64);
   });
 
-  it('keeps the answers across another restore', async () => {
+  it('keeps the answers across another restore, and pauses nothing once everybody has resubmitted', async () => {
     await pilot.loseAndRestore();
     for (const key of [cy, bo, ann]) await ledger(key, 'accounts');
     await pilot.untilOpen();
-    expect(await look(bo)).to.deep.equal({ balance: 25, asked: [] });
+    await payAll(bo, ['128EUR']);
+    expect(await look(bo)).to.deep.equal({ balance: 185, asked: [] });
   });
 });

@@ -1,0 +1,56 @@
+/**
+ * Pauses the bookkeeping while a restore may have lost entries that only a missing operator has (R6.1-14). Without them,
+ * a treasurer would enter a payment again, or pay out a refund twice. `watershed ledger resume` ends the pause.
+ */
+import type { LedgerDocument } from '../../core/economy/ledger/documents.ts';
+import { CallFailed, readFrom } from '../../live/client/caller.ts';
+import { readKeptState, updateKeptState } from '../../live/client/kept/completeness.ts';
+import { isMoneyEntry } from '../../live/client/kept/kept-repeats.ts';
+import { checkResubmission } from '../../live/client/resubmission.ts';
+import type { ClusterOptions } from '../connection/cluster-client.ts';
+import { confirmDestruction, type YesOption } from '../terminal/confirm.ts';
+import { printLine } from '../terminal/lines.ts';
+import { withLedger, type Session } from './ledger-entry.ts';
+
+interface Pause {
+  readonly rollbackWallUs: number;
+  /** The names of the operators who have not resubmitted. */
+  readonly missing: string;
+}
+
+/** Returns null unless the books are paused for this key folder. A closed cluster refuses entries by itself. */
+async function findPause({ caller, log, ledger, ids, folder }: Session): Promise<Pause | null> {
+  if (!(await readFrom(caller.url, '/v1/node'))['rollback']) return null;
+  const { rollback, missing } = await checkResubmission(caller, []);
+  if (rollback?.state !== 'open' || missing.length === 0) return null;
+  if (readKeptState(folder, ledger.genesis).resumedWallUs === rollback.wallUs) return null;
+  const names = missing.map((id) => log.callOperator(ids.peerOf(id)));
+  return { rollbackWallUs: rollback.wallUs, missing: names.join(', ') };
+}
+
+/** Throws if an entry of this kind moves money, and the books are paused. */
+export async function requireCompleteBooks(
+  session: Session,
+  entry: Pick<LedgerDocument, 'kind'>,
+): Promise<void> {
+  const pause = isMoneyEntry(entry) ? await findPause(session) : null;
+  if (pause !== null)
+    throw new CallFailed(
+      `nothing was entered, because the restored books may lack payments and refunds that only ${pause.missing} can resubmit. Ask them to run \`watershed ledger accounts\`. If they cannot: watershed ledger resume`,
+    );
+}
+
+export function resumeBooks(options: ClusterOptions & YesOption): Promise<number> {
+  return withLedger(options, async (session) => {
+    const pause = await findPause(session);
+    if (pause === null) return printLine('The books are not paused, so nothing has changed.');
+    const description = [
+      `The books lack the entries that only ${pause.missing} can resubmit, so balances may be wrong.`,
+      'Check the bank statement before you pay out a refund, because it may already have been paid.',
+      'If you enter a lost payment again, their next command asks whether the original counts too.',
+    ];
+    await confirmDestruction({ description, yes: options.yes });
+    updateKeptState(session.folder, session.ledger.genesis, { resumedWallUs: pause.rollbackWallUs });
+    printLine('You can enter payments, expenses, refunds and transfers again with this key folder.');
+  });
+}
