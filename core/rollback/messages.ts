@@ -31,6 +31,8 @@ export const MAX_CHECKED = 4_096;
 export const reportShape = record({
   /** The date of the sender's mark, or null if its records are intact. */
   markWallUs: optional(integer),
+  /** The first operator term of that mark, or 0. */
+  firstTerm: integer,
   rollback: optional(rollbackShape),
   ledgerSum: integer,
   logLength: integer,

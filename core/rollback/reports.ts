@@ -34,9 +34,13 @@ import {
   endMark,
   forgetRollback,
   mergeRollback,
+  onChanged,
   openIfComplete,
+  storeMark,
 } from './transitions.ts';
 
+/** The time after a boot in which a node gets its board, and members that its backup does not list can contact it. */
+export const DISCOVERY_US = 3 * SECOND_US;
 const CLOSED_ROUND_US = SECOND_US / 2;
 const OPEN_ROUND_US = 10 * SECOND_US;
 /** Members may reject each other's documents, so this many fetches without a new record count as agreement. */
@@ -99,6 +103,7 @@ function sendReport(step: RollbackStep, to: Peer, wantsReply: boolean): void {
   const { node, state } = step;
   step.send(ROLLBACK_REPORT, to, {
     markWallUs: state?.mark?.wallUs ?? null,
+    firstTerm: state?.mark?.firstTerm ?? 0,
     rollback: state?.rollback ?? null,
     ledgerSum: namesOf(node.features.ledger).sum,
     logLength: logLengthOf(node),
@@ -109,6 +114,7 @@ function sendReport(step: RollbackStep, to: Peer, wantsReply: boolean): void {
 export function onReport(step: RollbackStep, report: RollbackReport, from: Peer): void {
   const { node, now } = step;
   const { markWallUs, rollback, wantsReply } = report;
+  inheritMark(step, report, from);
   if (wantsReply) sendReport(step, from, false);
   const { grantsWallUs, keysWallUs } = rollback?.voided ?? NOTHING_VOIDED;
   if (isTooFarAhead(now, Math.max(markWallUs ?? 0, rollback?.wallUs ?? 0, grantsWallUs, keysWallUs))) return;
@@ -133,6 +139,21 @@ export function onReport(step: RollbackStep, report: RollbackReport, from: Peer)
   if (news !== null) mergeRollback(step, news);
   if (mark('restore-completed-by-peer', isWaiting && !lacksOtherPodHost(node))) endMark(step);
   openIfComplete(step);
+}
+
+/**
+ * Marks a new node that has joined while a key host waits. It may have only that host's outdated records, so it must
+ * neither end the wait nor serve members. It does this once, so that a false report cannot keep it closed.
+ */
+function inheritMark(step: RollbackStep, { markWallUs, firstTerm }: RollbackReport, from: Peer): void {
+  const { node, now } = step;
+  if (markWallUs === null || step.state !== null || node.manifestVersion > 1 || node.membership === null)
+    return;
+  const joinedWallUs = now.wallUs - (now.monoUs - node.membership.startedUs);
+  if (joinedWallUs < markWallUs || !HOST_TYPES.some((type) => hasMemberType(node, from, type))) return;
+  rollbacksOf(step).informedUs = now.monoUs + DISCOVERY_US;
+  storeMark(step, { wallUs: markWallUs, firstTerm, resubmitted: [] });
+  onChanged(step);
 }
 
 /**

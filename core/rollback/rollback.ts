@@ -2,7 +2,8 @@
  * Keeps a cluster that has gone back in time from undoing what people have signed (R6.1-14).
  *
  * 1. A driver marks a node whose records may be outdated (mark.ts). The node asks its peers (reports.ts). Once it has the
- *    ledger and the decisions of an unmarked key host, the mark ends, and nothing else happens.
+ *    ledger and the decisions of an unmarked key host, the mark ends, and nothing else happens. A node that first joins
+ *    during the wait takes the same mark.
  * 2. If all have answered and none can complete it, or its owner resets the majority, it declares a rollback (transitions.ts). That voids
  *    earlier grants and API keys, whose revocations only their owners could sign again, and closes the cluster.
  * 3. A marked or closed node refuses most requests (gate.ts), and its validator signs nothing.
@@ -37,7 +38,7 @@ import { noteDecision } from '../base/send.ts';
 import type { Feature } from '../feature/feature.ts';
 import type { Envelope } from '../kernel/envelope.ts';
 import type { Peer } from '../kernel/peers.ts';
-import { NEVER_US, SECOND_US } from '../kernel/time.ts';
+import { NEVER_US } from '../kernel/time.ts';
 import { NOTE_POD_OVERRIDE } from '../schema/kinds.ts';
 import { CONTROL } from '../schema/message-classes.ts';
 import { learnVoided } from '../voiding/voiding.ts';
@@ -57,7 +58,7 @@ import {
   type RollbackReport,
   type Statement,
 } from './messages.ts';
-import { onReport, runRound } from './reports.ts';
+import { DISCOVERY_US, onReport, runRound } from './reports.ts';
 import {
   isStoring,
   presentTermOf,
@@ -70,9 +71,6 @@ import {
   type Saved,
 } from './state.ts';
 import { countStatement, endMark, mergeRollback, nextDate, onChanged, storeMark } from './transitions.ts';
-
-/** The time after a boot in which a node gets its board, and members that its backup does not list can contact it. */
-const DISCOVERY_US = 3 * SECOND_US;
 
 export const rollback: Feature<Rollbacks, Saved> = {
   name: 'rollback',

@@ -126,7 +126,14 @@ describe('a gateway that closes during a write', () => {
       waived: [],
       isOpen: false,
     };
-    const report = { markWallUs: null, rollback, ledgerSum: 0, logLength: 0, wantsReply: false };
+    const report = {
+      markWallUs: null,
+      firstTerm: 0,
+      rollback,
+      ledgerSum: 0,
+      logLength: 0,
+      wantsReply: false,
+    };
     cluster.deliver(envelopeOf(ROLLBACK_REPORT, cluster.peer(HOSTS[0]), cluster.peer('front'), report));
     expect(stateOf(cluster, 'front')).to.equal('closed');
 
@@ -144,7 +151,14 @@ describe('a key host’s report of a rollback', () => {
       const voided = { grantsWallUs: 0, keysWallUs: 0, [field]: Number.MAX_SAFE_INTEGER };
       const progress = { firstTerm: 0, resubmitted: [], waived: [], isOpen: false };
       const rollback = { wallUs: cluster.wallUs, voided, ...progress };
-      const report = { markWallUs: null, rollback, ledgerSum: 0, logLength: 0, wantsReply: false };
+      const report = {
+        markWallUs: null,
+        firstTerm: 0,
+        rollback,
+        ledgerSum: 0,
+        logLength: 0,
+        wantsReply: false,
+      };
       cluster.deliver(envelopeOf(ROLLBACK_REPORT, cluster.peer(HOSTS[0]), cluster.peer('front'), report));
       cluster.wait(3);
       expect(ALL.map((name) => stateOf(cluster, name))).to.deep.equal(ALL.map(() => 'none'));

@@ -23,7 +23,14 @@ class RobbedAssembly extends LosingAssembly {
     const { rig, wallUs } = this;
     const voided = { grantsWallUs: wallUs, keysWallUs: wallUs };
     const rollback = { wallUs, voided, firstTerm: 0, resubmitted: [], waived: [], isOpen: false };
-    const report = { markWallUs: null, rollback, ledgerSum: 0, logLength: 0, wantsReply: false };
+    const report = {
+      markWallUs: null,
+      firstTerm: 0,
+      rollback,
+      ledgerSum: 0,
+      logLength: 0,
+      wantsReply: false,
+    };
     rig.deliver(envelopeOf(ROLLBACK_REPORT, rig.peer(THIEF), rig.peer(to), report));
     this.advance(1);
   }

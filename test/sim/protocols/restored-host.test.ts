@@ -103,3 +103,30 @@ faults:
     expect(world.machines.map(({ node }) => rollbackStatusOf(node))).to.deep.equal([null, null, null]);
   });
 });
+
+describe('a restored host that waits for a lost peer', () => {
+  it('R6.1-14: does not take a node that joins meanwhile for an intact one', () => {
+    const world = start(`
+scenario: empty-newcomer
+boards: true
+duration: 2min
+regions:
+  eu: { label: Europe, latitude: 51, longitude: 4 }
+clusters:
+  north:
+    region: eu
+    nodes:
+      restored: { types: [gateway, index] }
+      lost: { types: [gateway, index] }
+      newcomer: { types: [gateway], joins: 40s }
+faults:
+  - { at: 10s, for: 20s, restore: north/restored-1 }
+  - { at: 25s, crash: north/lost-1 }
+`);
+    const [restored, lost, newcomer] = world.machines;
+    world.run(110 * SECOND_US);
+    expect(memberStateOf(restored.node, newcomer.peer)).to.equal(ALIVE);
+    for (const { node } of [restored, newcomer]) expect(rollbackStatusOf(node)?.state).to.equal('waiting');
+    expect(awaitedPeersOf(restored.node, world.stepper.clockOf(restored))).to.deep.equal([lost.peer]);
+  });
+});
