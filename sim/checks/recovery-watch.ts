@@ -144,7 +144,7 @@ export class RecoveryWatch {
       this.suspendedUs.size > 0 && (this.suspendedUs.get(`${by} ${what}`) ?? -Infinity) + NEWS_US > lastUs;
     const near = core.filter((one) => {
       const { region, cluster: other } = one.spec;
-      if (wasChanged(one)) return false;
+      if (wasChanged(one) || hasJoinedSince(world, one, lastUs - NEWS_US)) return false;
       const isAway = isSuspended(other, model) || isSuspended(other, cluster) || isSuspended(cluster, other);
       return isCovered(region, allowedRegions) && (other === cluster || !isAway);
     });
@@ -204,4 +204,11 @@ function isOffered(world: World, cluster: string, model: string, core: readonly 
     const exports = peering?.exports[peering.between.indexOf(name)] ?? [];
     return isWhole(name) && (exports.includes('*') || exports.includes(model));
   });
+}
+
+/** Returns true for a newcomer whose admission was completed only after `sinceUs`. */
+function hasJoinedSince(world: World, machine: Machine, sinceUs: number): boolean {
+  const { membership } = machine.node;
+  if (machine.spec.joinsUs === undefined || membership === null) return false;
+  return world.stepper.clockOf(machine).monoUs - membership.startedUs < world.nowUs - sinceUs;
 }

@@ -96,7 +96,10 @@ export function pendingPolicies(world: World, machines: readonly Machine[]): str
 function isOutOfReach(world: World, pod: OwnedPod, core: readonly Machine[]): boolean {
   const { policies, requests } = pod;
   const isToRead = requests.findLast(({ toward }) => toward === policies.length)?.act === 'read';
-  return !gatewaysOf(world, pod, core).some(
+  const forwarders = gatewaysOf(world, pod, core).filter(
+    (one) => ceilingKnownTo(world, one, one.peer) >= COMMUNITY,
+  );
+  return !forwarders.some(
     ({ spec }) => !isToRead || applicablePolicies(world, pod).every((policy) => allows(policy, spec.region)),
   );
 }

@@ -203,7 +203,7 @@ parameters: { maxPodRequests: 2, podWindowBytes: 150000000 }`),
   });
 });
 
-describe('checks after a restore', () => {
+describe('checks after restores and late admissions', () => {
   it('expect no node to take a ruling from a removed operator', () => {
     const scenario = load(`
 seed: 1084160
@@ -221,8 +221,19 @@ faults: [{ at: 1s, for: 15s, restore: lab/office-1 }]`);
     expect(simulate(scenario).checker.breaches()).to.deep.equal([]);
   });
 
-  it('expect no answer to probes that precede the reset for which a restored host waits', () => {
-    const { verdict, reasons } = runSeed(loadScenario('test/fuzz/cluster-restored.yaml'), 1084001);
-    expect({ verdict, reasons }).to.deep.equal({ verdict: 'pass', reasons: [] });
-  });
+  for (const [title, file, seed] of [
+    [
+      'no answer to probes that precede the reset for which a host waits',
+      'test/fuzz/cluster-restored',
+      1084001,
+    ],
+    ['no answer from a newcomer that is admitted after the probes', 'scenarios/signed-boards', 1085116],
+    ['no policy change through a demoted gateway', 'test/fuzz/sole-host', 1085097],
+    ['no lock in a batch with an unlock that must be signed again', 'test/fuzz/sole-host', 1085007],
+    ['no new host to know of a deletion that the only host has lost', 'test/fuzz/sole-host', 1085179],
+  ] as const)
+    it(`expect ${title}`, () => {
+      const { verdict, reasons } = runSeed(loadScenario(`${file}.yaml`), seed);
+      expect({ verdict, reasons }).to.deep.equal({ verdict: 'pass', reasons: [] });
+    });
 });

@@ -55,11 +55,15 @@ export class LedgerDocumentValidationCheck extends InternalCheck {
     const tariffs = this.accounts.tariffsOf(world, machine).filter(({ tariff }) => !locked.includes(tariff));
     // A closed node refuses a whole batch if one of its documents must wait.
     const isMixed = isClosedByRollback(world, machine) && documents.some(({ kind }) => kind !== 'lock');
+    // The same holds for an unlock or an erasure that a missing operator may have cancelled.
+    const mayNeedSigning =
+      wasOpenedByOrder(machine) &&
+      documents.some(({ kind }) => ['reversal', 'notice', 'order'].includes(kind));
     const expected = documents.map((document) => {
       // Resubmitting a stored document succeeds.
-      if (findHeld(machine, document) !== undefined) return isMixed ? null : '';
+      if (findHeld(machine, document) !== undefined) return isMixed || mayNeedSigning ? null : '';
       if (isMixed) return document.kind === 'lock' ? null : 'the cluster is closed';
-      if (document.kind === 'reversal' && wasOpenedByOrder(machine)) return null;
+      if (mayNeedSigning) return null;
       const error = check(world, machine, document, tariffs);
       if (error === '' && document.kind === 'tariff')
         tariffs.push({ tariff: document, fromWallUs: document.fromWallUs });

@@ -87,9 +87,9 @@ export class DeletionCertificatesCheck extends Guarantee {
       this.reportReturn(world, pod, machine, `${nameOf(pod)} ${what}, but ${remains} is stored on ${name}`);
   }
 
-  /** A host that has lost its own record of the deletion depends on the other hosts' records. */
+  /** A host that has lost its own record of the deletion, or has joined since, depends on the other hosts' records. */
   private reportReturn(world: World, { deletedUs }: OwnedPod, host: Machine, what: string): void {
-    if (hasLostData(host, deletedUs))
+    if (hasLostData(host, deletedUs) || (host.spec.joinsUs ?? 0) > deletedUs)
       this.violateFor({ by: host.spec.cluster, atUs: deletedUs }, world, what);
     else this.violateAlways(world, what);
   }
