@@ -53,6 +53,6 @@ export const PINNED: Readonly<Record<string, { digest: string; verdict: string }
   'pods-paid.yaml': { digest: '6008eddc93905036', verdict: 'pass' },
   'pods-at-home.yaml': { digest: '6018e4b0ba99cf3f', verdict: 'pass' },
   'policy-tightened.yaml': { digest: '6c3414fdcba094b5', verdict: 'pass' },
-  'right-to-delete.yaml': { digest: 'd3ef665f0ec38d24', verdict: 'pass' },
+  'right-to-delete.yaml': { digest: 'b71341b350dd9a35', verdict: 'pass' },
   'sovereign-pod.yaml': { digest: '6859301877bf70e8', verdict: 'pass' },
 };
