@@ -96,19 +96,20 @@ export function pendingPolicies(world: World, machines: readonly Machine[]): str
 function isOutOfReach(world: World, pod: OwnedPod, core: readonly Machine[]): boolean {
   const { policies, requests } = pod;
   const isToRead = requests.findLast(({ toward }) => toward === policies.length)?.act === 'read';
-  const forwarders = gatewaysOf(world, pod, core).filter(
-    (one) => ceilingKnownTo(world, one, one.peer) >= COMMUNITY,
-  );
-  return !forwarders.some(
+  return !gatewaysOf(world, pod, core).some(
     ({ spec }) => !isToRead || applicablePolicies(world, pod).every((policy) => allows(policy, spec.region)),
   );
 }
 
+/** Returns the gateways that an owner can use. Pod hosts refuse what a demoted one forwards. */
 function gatewaysOf(world: World, { owner }: OwnedPod, core: readonly Machine[]): Machine[] {
   const cluster = world.podOwners.clusterOf(owner);
   return core.filter(
     (one) =>
-      one.cluster === cluster && one.spec.types.includes('gateway') && isAvailableHost(world, one, core),
+      one.cluster === cluster &&
+      one.spec.types.includes('gateway') &&
+      isAvailableHost(world, one, core) &&
+      ceilingKnownTo(world, one, one.peer) >= COMMUNITY,
   );
 }
 

@@ -229,6 +229,7 @@ faults: [{ at: 1s, for: 15s, restore: lab/office-1 }]`);
     ],
     ['no answer from a newcomer that is admitted after the probes', 'scenarios/signed-boards', 1085116],
     ['no policy change through a demoted gateway', 'test/fuzz/sole-host', 1085097],
+    ['no deletion through a demoted gateway', 'test/fuzz/sole-host', 1086065],
     ['no lock in a batch with an unlock that must be signed again', 'test/fuzz/sole-host', 1085007],
     ['no new host to know of a deletion that the only host has lost', 'test/fuzz/sole-host', 1085179],
   ] as const)
