@@ -26,9 +26,13 @@ export function findClosure(node: Node): Reason | null {
   return because(node.features.rollback!.mark === null ? 'cluster-closed' : 'restore-incomplete');
 }
 
-/** Returns true if owners may read and revoke although the node is closed. An operator has then brought the locks. */
+/**
+ * Returns true if owners may read and revoke although the cluster is closed. An operator has then brought the locks that it
+ * knows. Another may still bring one, so deletions and policies, which cannot be undone, wait for the opening.
+ */
 export function servesOwners(node: Node): boolean {
-  return rollbackStatusOf(node)!.resubmitted.some((one) => node.config.genesis.operators.includes(one));
+  const { state, resubmitted } = rollbackStatusOf(node)!;
+  return state === 'closed' && resubmitted.some((one) => node.config.genesis.operators.includes(one));
 }
 
 /** Returns true for a document that proves or settles a decision, and so may be resubmitted. */
@@ -88,8 +92,6 @@ function readsOrRevokes({ kind, origin, body }: Envelope): boolean {
       return body.owner === origin;
     case KEY_SUBMIT:
       return body.revocation !== null;
-    case kinds.POD_DELETE:
-    case kinds.POD_RULE:
     case kinds.POD_CONSENT:
     case kinds.AGENTS:
     case kinds.AGENT_STOP:

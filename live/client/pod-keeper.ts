@@ -126,6 +126,8 @@ class PodKeeper implements ChangeKeeper {
         this.tell(
           `the cluster was restored, and lacks your last change to ${this.nameOf(pod)}: ${error.message}`,
         );
+        // A closed cluster refuses the other pods' changes too.
+        if (error.code === 'NOT_READY') return false;
       }
     }
     return isComplete;

@@ -35,7 +35,7 @@ function isRefused(
   if (matches('/v1/vouchers')) return true;
   if (rules.every(({ allow }) => allow === 'public')) return false;
   if (!roles.every((role) => MEMBER_ROLES.includes(role))) return false;
-  // Former members have the same rights as owners have here: to read, to revoke and to delete.
+  // Former members have the same rights as owners have here: to read and to revoke.
   const isForOwners = rules.every(({ allow }) => allow === 'public' || allow.includes('former'));
   return roles.length === 0 || roles.includes('key') || !isForOwners || !servesOwners(node);
 }

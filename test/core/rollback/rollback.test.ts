@@ -89,6 +89,16 @@ describe('a restored node', () => {
     expect(cluster.read()).to.equal('account-locked');
   });
 
+  it('R6.1-14: serves no owner while it waits, even after an operator without the lock has resubmitted', () => {
+    const cluster = new RestoredCluster();
+    cluster.take({ kind: 'lock' });
+    for (const host of HOSTS) cluster.crash(host);
+    cluster.restore(['front']);
+    cluster.wait(20);
+    resubmit(cluster, 'front', BO);
+    expect(cluster.read()).to.equal('restore-incomplete');
+  });
+
   it('waits for one silent peer although all others were restored too, until a reset is ordered', () => {
     const cluster = new RestoredCluster();
     cluster.crash(HOSTS[2]);
@@ -181,6 +191,15 @@ describe('a cluster whose nodes were all restored', () => {
     ]);
     resubmit(cluster, HOSTS[1], BO);
     expect(ALL.map((name) => stateOf(cluster, name))).to.deep.equal(ALL.map(() => 'open'));
+  });
+
+  it('R6.1-14: lets nobody delete a pod or change its policy while a lock may still arrive', () => {
+    const cluster = new RestoredCluster();
+    const { ann } = cluster;
+    cluster.rollBack();
+    resubmit(cluster, HOSTS[0], ANN);
+    const outcomes = [ann.delete(1), ann.rule(signPolicy(cluster.cast, ann.peer, 1, 2))];
+    expect(outcomes.map(outcomeOf)).to.deep.equal(['cluster-closed', 'cluster-closed']);
   });
 
   it('R6.1-14: refuses earlier grants once it is open and has a majority again', () => {
