@@ -1,6 +1,7 @@
 /** Checks Origin and Host on every request. It also applies the route policy, except on an anonymous user port. */
 import { Router, type Request, type RequestHandler, type Response } from 'express';
 import type { Peer } from '../../../core/kernel/peers.ts';
+import { certificateOf } from '../../../core/membership/affiliation.ts';
 import { tokenIn } from '../../base/api-token.ts';
 import { findSiteError } from '../../../formats/host-check.ts';
 import { isSigned } from '../../base/signed-request.ts';
@@ -151,6 +152,9 @@ function identifyNode({ transport, ids, driver }: LiveNode, { socket }: Request)
   }
   const standing = transport.standingOf(id);
   if (standing !== 'stranger') return { peer: ids.peerOf(id), roles: [standing] };
+  // A newcomer knows no members yet, so its refusal must not suggest that the caller was removed.
+  if (certificateOf(driver.node) === null)
+    throw new Denied(503, 'NOT_READY', 'this node has not joined its cluster yet', 1_000);
   const peer = ids.find(id);
   if (peer !== null && unlistedValidatorsOf(driver.node, Date.now() * 1_000).includes(peer))
     return { peer, roles: ['validator'] };
