@@ -7,6 +7,8 @@ import { CallFailed, readFrom } from '../../live/client/caller.ts';
 import { readKeptState, updateKeptState } from '../../live/client/kept/completeness.ts';
 import { isMoneyEntry } from '../../live/client/kept/kept-repeats.ts';
 import { checkResubmission } from '../../live/client/resubmission.ts';
+import { callAdmin } from '../../live/folder/admin-socket.ts';
+import type { RollbackReport } from '../../live/ops/rollback-checks.ts';
 import type { ClusterOptions } from '../connection/cluster-client.ts';
 import { confirmDestruction, type YesOption } from '../terminal/confirm.ts';
 import { printLine } from '../terminal/lines.ts';
@@ -34,10 +36,21 @@ export async function requireCompleteBooks(
   entry: Pick<LedgerDocument, 'kind'>,
 ): Promise<void> {
   const pause = isMoneyEntry(entry) ? await findPause(session) : null;
-  if (pause !== null)
-    throw new CallFailed(
-      `nothing was entered, because the restored books may lack payments and refunds that only ${pause.missing} can resubmit. Ask them to run \`watershed ledger accounts\`. If they cannot: watershed ledger resume`,
-    );
+  if (pause !== null) throw refusal(pause.missing, 'watershed ledger resume');
+}
+
+/** Like `requireCompleteBooks`, for a command that reaches a node through its folder. */
+export async function requireCompleteBooksAt(nodeFolder: string, entry: LedgerDocument): Promise<void> {
+  if (!isMoneyEntry(entry)) return;
+  const { rollback } = await callAdmin<{ rollback: RollbackReport | null }>(nodeFolder, 'GET', '/rollback');
+  if (rollback !== null && rollback.missing.length > 0)
+    throw refusal(rollback.missing.join(', '), 'run `watershed ledger resume`, and sign with --gateway');
+}
+
+function refusal(missing: string, remedy: string): CallFailed {
+  return new CallFailed(
+    `nothing was entered, because the restored books may lack payments and refunds that only ${missing} can resubmit. Ask them to run \`watershed ledger accounts\`. If they cannot: ${remedy}`,
+  );
 }
 
 export function resumeBooks(options: ClusterOptions & YesOption): Promise<number> {

@@ -11,6 +11,7 @@ import type { ClusterOptions } from '../connection/cluster-client.ts';
 import { printLine } from '../terminal/lines.ts';
 import { CommandFailed, UsageError } from '../terminal/usage.ts';
 import { filterByName, findSubscriber, isIdOf, labelOf } from './account-names.ts';
+import { requireCompleteBooks } from './incomplete-books.ts';
 import { setName } from './ledger-accounts.ts';
 import type { Session } from './ledger-entry.ts';
 import { signAndSubmit } from './sign-entry.ts';
@@ -32,6 +33,7 @@ export async function replaceAccount(
 ): Promise<number> {
   let confirmedIds: string[] = [];
   await withBalances(options, async (session) => {
+    await requireCompleteBooks(session, { kind: 'refund' });
     const { ledger, log, ids } = session;
     const records = ledger.records!;
     const named = findSubscriber(session, oldWord);

@@ -5,6 +5,7 @@ import { explain } from '../../core/wording/reason.ts';
 import { counted } from '../../formats/quantity-text.ts';
 import type { Identity } from '../../live/base/identity.ts';
 import { clusterStateOf, cosignDraft, type DraftOutcome } from '../../live/client/cosigning.ts';
+import { requireCompleteBooksAt } from '../billing/incomplete-books.ts';
 import { ALL_CHARGES, withLedger, type Session } from '../billing/ledger-entry.ts';
 import { cosignEntry } from '../billing/sign-entry.ts';
 import { printLine } from '../terminal/lines.ts';
@@ -35,6 +36,8 @@ export async function signDraft(
   }
 
   const { gateway, folder } = options;
+  if (terms.entry !== null && folder !== undefined && call !== null)
+    await requireCompleteBooksAt(folder, terms.entry);
   if (terms.entry === null || gateway === undefined || folder !== undefined) {
     printOutcome(view, code, await cosignDraft(draft, { log, state: clusterStateOf(log), key, store }));
     return after;

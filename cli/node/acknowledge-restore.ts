@@ -21,7 +21,7 @@ export async function acknowledgeRestore(folder: string, isConfirmed: boolean): 
     return NOT_DONE;
   }
   if (rollback?.state === 'closed' && !(await reopen(folder, rollback, isConfirmed))) return NOT_DONE;
-  if (clearRestoreNote(folder)) printLine('The status no longer mentions the restore.');
+  if (clearRestoreNote(folder)) printLine('The note about the restore is removed from the status.');
   else if (rollback?.state !== 'closed')
     printLine('Nothing changed, because this node has no restore or reset to acknowledge.');
   return 0;

@@ -43,6 +43,8 @@ export interface KeptDifference {
   readonly groups: readonly number[];
   /** The entries that the operator should keep. */
   readonly entries: readonly NamedEntry[];
+  /** If the operator is awaited: the entries that still collect signatures, which may repeat its lost ones. */
+  readonly drafts: readonly NamedEntry[];
   /** The hashes of entries that contain a cleared name. */
   readonly cleared: readonly string[];
 }

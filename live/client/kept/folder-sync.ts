@@ -113,7 +113,9 @@ export class FolderSync {
     const lacking = difference.groups.length === 0 ? [] : this.merge(difference, added);
     if (this.state.completeAfterWallUs === null && (rollback?.state ?? 'open') === 'open')
       this.updateState({ completeAfterWallUs: rollback?.wallUs ?? 0 });
-    return rollback === null ? lacking : this.holdRepeats(lacking, added);
+    // The backup may have the draft of a lost entry itself.
+    const drafts = difference.drafts.filter(({ name }) => !this.entries.has(name));
+    return rollback === null ? lacking : this.holdRepeats(lacking, [...added, ...drafts]);
   }
 
   /** Holds back the lost entries that another operator may have entered again. Returns the others. */

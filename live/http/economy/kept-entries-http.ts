@@ -3,6 +3,7 @@ import type { Express, Request } from 'express';
 import { rulingsOf } from '../../../core/board/renewal.ts';
 import { ledgerDocumentShape, type LedgerDocument } from '../../../core/economy/ledger/documents.ts';
 import { isKeptByOperators, personalNameIn } from '../../../core/economy/ledger/kept-entries.ts';
+import { nameOfDocument as nameOfEntry } from '../../../core/economy/ledger/names.ts';
 import { CLUSTER } from '../../../core/governance/documents/documents.ts';
 import { nameOfDocument } from '../../../core/governance/log/archive.ts';
 import { settlementDocumentsIn } from '../../../core/governance/log/decisions.ts';
@@ -53,20 +54,24 @@ function describeDifference(live: LiveNode, query: Request['query']): KeptDiffer
   const groups = groupSumsOf(kept.keys()).flatMap((sum, group) => (sum === theirs[group] ? [] : [group]));
   const differing = new Set(groups);
   const differs = (name: string): boolean => differing.has(groupOf(name));
-  const entries = [...kept]
-    .filter(([name]) => differs(name))
-    .map(([name, document]) => ({
-      name,
-      entry: toJson(ledgerDocumentShape, document, (peer) => ids.idOf(peer)),
-    }));
+  const nameEntry = (name: string, document: LedgerDocument): NamedEntry => ({
+    name,
+    entry: toJson(ledgerDocumentShape, document, (peer) => ids.idOf(peer)),
+  });
+  const entries = [...kept].filter(([name]) => differs(name)).map(([name, one]) => nameEntry(name, one));
   const status = rollbackStatusOf(driver.node);
+  const isAwaited = status?.missing.includes(operator) ?? false;
+  const drafts = isAwaited
+    ? [...(live.board?.drafts.values() ?? [])].flatMap(({ terms }) => terms.entry ?? [])
+    : [];
   return {
     rollback: status && { wallUs: status.wallUs, state: status.state },
-    isAwaited: status?.missing.includes(operator) ?? false,
+    isAwaited,
     logSum: sumOf(listLog(live)),
     trust: listTrust(live, query['trust']),
     groups,
     entries,
+    drafts: drafts.map((one) => nameEntry(nameOfEntry(ids, one), one)),
     cleared: cleared.filter(differs),
   };
 }

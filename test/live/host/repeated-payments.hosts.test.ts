@@ -1,6 +1,7 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect } from 'chai';
+import { readIdentity } from '../../../live/base/identity.ts';
 import { cli, Hosts, must, type Ran } from '../hosts.ts';
 import { RestoredHost } from '../support/restored-host.ts';
 
@@ -71,6 +72,7 @@ describe('R6.1-14: the books of a restored cluster, while the operators who have
       ['import', statement, '--enter'],
       ['spend', '5EUR', 'operations', '--to', 'City Power'],
       ['refund', 'Uma', '--yes'],
+      ['replace', 'Uma', readIdentity(hosts.key('new')).id, '--yes'],
     ]) {
       const { code, output } = await attempt(ann, ...words);
       expect(code, output).to.equal(1);
@@ -122,5 +124,52 @@ describe('R6.1-14: the books of a restored cluster, while the operators who have
     await pilot.untilOpen();
     await payAll(bo, ['128EUR']);
     expect(await look(bo)).to.deep.equal({ balance: 185, asked: [] });
+  });
+});
+
+describe('R6.1-14: an expense that needs two signatures, while the operator who has it is away', function () {
+  this.timeout(180_000);
+  const hosts = new Hosts();
+  after(() => hosts.close());
+
+  it('is not signed again through the node’s folder, and is held back while a draft may repeat it', async () => {
+    const pilot = await RestoredHost.found(hosts, 'town', 3, 2);
+    const [ann, bo, cy] = pilot.keys;
+    const draft = async (key: string, ...words: string[]): Promise<string> =>
+      /--approve (\S+)/.exec((await pilot.operate(key, 'ledger', ...words)).output)![1];
+    const approve = (key: string, code: string): Promise<Ran> =>
+      pilot.operate(key, 'cluster', 'sign', '--approve', code);
+    const spend = ['spend', '9EUR', 'operations', '--to', 'Net Ltd'];
+    const previous = process.cwd();
+    // Drafts are also saved in the working directory.
+    process.chdir(hosts.root);
+    try {
+      await approve(bo, await draft(ann, 'tariff', '--fixed', '0EUR'));
+      await pilot.backUp();
+      await approve(cy, await draft(ann, ...spend));
+      await pilot.loseAndRestore();
+      for (const key of [ann, bo]) await pilot.operate(key, 'ledger', 'accounts');
+      await must('node', 'acknowledge-restore', pilot.host.folder, '--yes');
+      await pilot.operate(ann, 'ledger', 'resume', '--yes');
+      const repeat = await draft(ann, ...spend);
+
+      const signed = await cli(
+        'cluster',
+        'sign',
+        '--folder',
+        pilot.host.folder,
+        '--key',
+        bo,
+        '--approve',
+        repeat,
+      );
+      expect(signed.code, signed.output).to.equal(1);
+      expect(signed.output).to.contain('nothing was entered');
+      expect((await pilot.operate(cy, 'ledger', 'accounts')).output).to.contain(
+        'a restore lost the expense of 9.00',
+      );
+    } finally {
+      process.chdir(previous);
+    }
   });
 });
