@@ -43,7 +43,7 @@ async function reopen(folder: string, { wallUs, missing }: RollbackReport, yes: 
       ? ['The cluster is closed, because the operators have resubmitted conflicting decisions.']
       : [
           `The cluster is closed, and waits for the resubmissions of ${missing.join(', ')}.`,
-          'Warning: without them, whatever only their key folders have stays undone: decisions, locks, refunds, payments, trust levels and peering terms. It applies once these operators run any command. Until then, no payment, expense or refund can be entered without `watershed ledger resume`.',
+          'Warning: without them, whatever only their key folders have stays undone: decisions, locks, refunds, payments, trust levels and peering terms. It applies once these operators run any command. Until then, no payment, expense or refund can be entered without `watershed ledger resume`. A stolen key whose lock is lost can delete its files, so first lock such keys again.',
         ];
   if (!(await confirm({ description, yes, needsYes: true, canAsk: false }))) {
     printLine(

@@ -122,12 +122,17 @@ class PodKeeper implements ChangeKeeper {
         await this.resubmitPolicy(pod, changes.policies.get(pod.number) ?? []);
       } catch (error) {
         if (!(error instanceof GatewayRefused)) throw error;
+        // A closed cluster refuses the other pods' changes too.
+        if (error.code === 'NOT_READY') {
+          this.tell(
+            'the cluster was restored, so files that you deleted may be back, and earlier policies may apply. Your first command after it opens sends those changes again',
+          );
+          return false;
+        }
         if (error.retryable || !error.definite) isComplete = false;
         this.tell(
           `the cluster was restored, and lacks your last change to ${this.nameOf(pod)}: ${error.message}`,
         );
-        // A closed cluster refuses the other pods' changes too.
-        if (error.code === 'NOT_READY') return false;
       }
     }
     return isComplete;

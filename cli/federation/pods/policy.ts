@@ -47,7 +47,9 @@ export async function showOrSetPolicy(
       );
     const known = Math.max(0, ...placed.map(({ policyVersion }) => policyVersion));
     if (known > 0 && known < version)
-      console.error(`This policy was set in another cluster. The hosts here use policy ${known}.`);
+      console.error(
+        `This policy was set in another cluster, or a restore has lost it. The hosts here use policy ${known}.`,
+      );
     return 0;
   }
   const home = options.home ?? terms.homeRegion;
