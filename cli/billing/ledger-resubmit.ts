@@ -49,9 +49,12 @@ function drop({ ledger, ids }: Session, kept: KeptRepeats, repeat: Repeat): void
   const newer = nameOfDocument(ids, repeat.newer);
   const isReversed = ledger.records!.reversed?.has(newer) === true;
   kept.hold([{ ...repeat, answer: isReversed ? 'void' : 'same' }]);
-  printLine(
-    `${entryId(repeat.name)} stays out of the ledger${isReversed ? '' : `, and ${entryId(newer)} counts`}.`,
-  );
+  printLine(`${entryId(repeat.name)} stays out of the ledger.`);
+  if (!ledger.documents.has(newer))
+    printLine(
+      'The newer entry is still a draft, so neither counts until it is signed: watershed cluster sign',
+    );
+  else if (!isReversed) printLine(`${entryId(newer)} counts.`);
 }
 
 /** Sends the signed entry itself, so it counts once even if several operators give this answer. */

@@ -165,9 +165,16 @@ describe('R6.1-14: an expense that needs two signatures, while the operator who 
       );
       expect(signed.code, signed.output).to.equal(1);
       expect(signed.output).to.contain('nothing was entered');
-      expect((await pilot.operate(cy, 'ledger', 'accounts')).output).to.contain(
-        'a restore lost the expense of 9.00',
+      const { output } = await pilot.operate(cy, 'ledger', 'accounts');
+      expect(output).to.contain('a restore lost the expense of 9.00');
+      const dropped = await pilot.operate(
+        cy,
+        'ledger',
+        'resubmit',
+        /resubmit (\w+)`/.exec(output)![1],
+        '--drop',
       );
+      expect(dropped.out).to.contain('still a draft');
     } finally {
       process.chdir(previous);
     }
