@@ -63,8 +63,9 @@ export class LedgerDocumentValidationCheck extends InternalCheck {
       // Resubmitting a stored document succeeds.
       if (findHeld(machine, document) !== undefined) return isMixed || mayNeedSigning ? null : '';
       if (isMixed) return document.kind === 'lock' ? null : 'the cluster is closed';
-      if (mayNeedSigning) return null;
+      if (mayNeedSigning && document.kind === 'reversal') return null;
       const error = check(world, machine, document, tariffs);
+      if (error === '' && mayNeedSigning) return null;
       if (error === '' && document.kind === 'tariff')
         tariffs.push({ tariff: document, fromWallUs: document.fromWallUs });
       return error;
