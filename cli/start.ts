@@ -10,8 +10,8 @@ const SERVERS = ['live', 'view', 'worker'];
 
 guardConsole();
 process.stdout.on('error', (error: NodeJS.ErrnoException) => {
-  // The terminal has closed, and the process continues without output.
-  if (error.code === 'EIO') return;
+  // The terminal or the log collector has closed, and the process continues without output.
+  if (error.code === 'EIO' || error.code === 'ECONNRESET') return;
   if (error.code !== 'EPIPE') throw error;
   // A reader such as `head` closed the pipe. Servers exit, but other commands finish to set their exit code.
   if (SERVERS.includes(program.args[0])) process.exit(0);

@@ -1,5 +1,5 @@
 import { setFlagsFromString } from 'node:v8';
-import { openStdoutLog } from '../../live/base/log.ts';
+import { flushLog, openStdoutLog } from '../../live/base/log.ts';
 import { describeListenFailure } from '../../live/host/diagnosis.ts';
 import { portsOf } from '../../live/folder/node-config.ts';
 import { NodeHost } from '../../live/host/node-host.ts';
@@ -51,8 +51,9 @@ export async function start(folder: string, onBooted?: (runtime: NodeRuntime) =>
     .then(() => (isStopping || host.runtime === null ? undefined : onBooted?.(host.runtime)))
     .catch((error: unknown) => end(isStopping ? 0 : reportNotStarted(error as Error, host.settings)));
   const code = await ended;
-  setTimeout(() => process.exit(code), STOP_MS);
+  setTimeout(() => void flushLog(log).then(() => process.exit(code)), STOP_MS);
   await host.stop();
+  await flushLog(log);
   return code;
 }
 

@@ -19,6 +19,7 @@ import { hasType } from '../../core/schema/manifest.ts';
 import { ERROR_CODES, STAGES } from '../../core/schema/outcomes.ts';
 import { isRemoved } from '../../core/trust/genesis.ts';
 import { openUser } from '../base/identity.ts';
+import { logOrder } from '../base/log.ts';
 import { BoardReplica } from '../cluster/board-replica.ts';
 import { routeCluster } from '../cluster/routes.ts';
 import { GatewayUser, type RequestOutcome } from '../http/inference/gateway-user.ts';
@@ -258,7 +259,7 @@ export class NodeRuntime {
     if (noted.note === NOTE_POD_DAMAGED)
       log.warn({ pod: noted.model.slice(0, 12), reason: codeOf(noted.why) }, explain(noted.why));
     if (noted.note === NOTE_POD_OVERRIDE)
-      log.warn({ operator: live.ids.idOf(noted.chosen), reason: codeOf(noted.why) }, explain(noted.why));
+      logOrder(log, { operator: live.ids.idOf(noted.chosen), reason: codeOf(noted.why) }, explain(noted.why));
     this.operations.onNoted(envelope, wallUs);
     this.events.onNoted?.(envelope, wallUs);
   }

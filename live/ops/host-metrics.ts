@@ -4,6 +4,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { Counter, Gauge, type Registry } from 'prom-client';
 import { VERSION } from '../../core/node/version.ts';
 import { NO_ADDRESS } from '../../core/schema/admission-documents.ts';
+import { countDroppedLines } from '../base/log.ts';
 import type { LiveNode } from '../node/live-node.ts';
 import { readinessOf } from '../node/readiness.ts';
 import { membersOf, partnersOf } from './neighbours.ts';
@@ -55,6 +56,15 @@ export function addProcessMetrics(registry: Registry, folder: string, isReady: (
   gauge('process_resident_memory_bytes', 'Resident memory of the process', [], () => [
     [process.memoryUsage.rss()],
   ]);
+  new Counter({
+    name: 'watershed_log_lines_dropped_total',
+    help: 'Log lines dropped because the log was not read or could not be written',
+    registers: [registry],
+    collect() {
+      this.reset();
+      this.inc(countDroppedLines());
+    },
+  });
   new Counter({
     name: 'process_cpu_seconds_total',
     help: 'User and system CPU time of the process',

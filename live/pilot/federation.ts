@@ -16,7 +16,7 @@ import { removeFederationFile, writeFederationFile } from './federation-file.ts'
 import { LiveMoney } from '../recording/live-money.ts';
 import { FRAME_PERIOD_MS, LiveRecorder } from '../recording/live-recorder.ts';
 import { SessionWriter } from '../recording/session-writer.ts';
-import { openLog } from '../base/log.ts';
+import { flushLog, openLog } from '../base/log.ts';
 import { NodeChild } from './node-child.ts';
 import type { NodeView } from '../node/node-view.ts';
 import { layOut, type PreparedNode, type LayoutOptions } from './layout.ts';
@@ -244,6 +244,7 @@ class LiveFederation implements Federation {
     this.recorder.close();
     this.writer.close();
     this.log.info('stopped');
+    await flushLog(this.log);
     this.release();
   }
 

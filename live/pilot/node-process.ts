@@ -11,7 +11,7 @@ import { NodeHost } from '../host/node-host.ts';
 import type { NodeRuntime } from '../host/runtime.ts';
 import type { RequestOutcome } from '../http/inference/gateway-user.ts';
 import type { LiveNode } from '../node/live-node.ts';
-import { openLog } from '../base/log.ts';
+import { flushLog, openLog } from '../base/log.ts';
 import { readinessOf } from '../node/readiness.ts';
 import { DecisionReports } from '../recording/decision-reports.ts';
 import { NodeReports } from '../recording/node-reports.ts';
@@ -124,12 +124,13 @@ async function stop(reason: string, exitCode: number): Promise<void> {
   if (isStopping) return;
   isStopping = true;
   // Exit even if the shutdown hangs.
-  setTimeout(() => process.exit(exitCode), 3_000).unref();
+  const exit = (): Promise<never> => flushLog(log).then(() => process.exit(exitCode));
+  setTimeout(() => void exit(), 3_000).unref();
   log.info({ reason, steps: host?.runtime?.live.driver.steps ?? 0 }, 'stopping');
   try {
     await host?.stop();
   } finally {
     sendBatch();
-    process.exit(exitCode);
+    await exit();
   }
 }
