@@ -42,7 +42,13 @@ import {
   TRUST_TOO_LOW,
   type ErrorCode,
 } from '../schema/outcomes.ts';
-import { deadlineLimitUs, isTooLate, type RequestSpec, type Run } from '../schema/request-spec.ts';
+import {
+  deadlineLimitUs,
+  isTooLate,
+  pauseLimitUs,
+  type RequestSpec,
+  type Run,
+} from '../schema/request-spec.ts';
 import { ownTrust, TRUST_LEVELS } from '../trust/attestation.ts';
 import { isStep } from '../schema/agent-plan.ts';
 import {
@@ -77,6 +83,7 @@ import { exceedsPromptShare, type Claim } from '../schema/shares.ts';
 import { endTurn, findJobToShed, nextTurn } from './fair-queue.ts';
 import { isLimitedHere, nextArrivalUs, rateLimitDelayUs } from './rate-limit.ts';
 import { startJobs, TOO_SLOW } from './scheduling.ts';
+import { endOrphanedJobs } from './stopping.ts';
 
 /**
  * A compute node. It runs up to `slots` inference jobs at once, by priority and then by fair share (`fair-queue.ts`).
@@ -186,6 +193,7 @@ function accept(
     originBoot: envelope.originBoot,
     n: envelope.n,
     attempt: envelope.attempt,
+    callerLostAtUs: now.monoUs + pauseLimitUs(node.config.parameters),
     want,
     acceptedUs: now.monoUs,
     deadlineUs: now.monoUs + Math.min(want.timeLeftUs, deadlineLimitUs(want, node.config.parameters)),
@@ -315,6 +323,7 @@ function reasonOfFailure({ failure, error }: Inferred): JobError {
 export function onComputeAlarm(step: Step, compute: Compute): void {
   const { node, now } = step;
   onConsentAlarm(step);
+  if (now.monoUs >= compute.nextWorkingUs) endOrphanedJobs(step, compute.jobs);
   // Recheck the queue, because a model may have finished loading or a deadline may have passed.
   if (node.models !== null || now.monoUs >= compute.nextWorkingUs) fillSlots(step, compute);
   if (now.monoUs < compute.nextWorkingUs) return;

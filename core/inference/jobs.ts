@@ -22,6 +22,8 @@ export const jobShape = record({
   originBoot: integer,
   n: integer,
   attempt: integer,
+  /** When the job ends, unless its caller sends a keep-alive first. */
+  callerLostAtUs: integer,
   want: shared(requestSpecShape),
   acceptedUs: integer,
   deadlineUs: integer,

@@ -19,17 +19,27 @@ import { because } from '../wording/reason.ts';
 export function onCancelJob(step: Step, jobs: Job[], envelope: Envelope<typeof CANCEL>): boolean {
   const job = jobs.find((one) => isSameJob(one, envelope));
   if (job === undefined) return false;
-  if (envelope.body.isAbandoned === true) {
-    discardJob(step, jobs, job);
-    // Reply, because this CANCEL may be a delayed one and the caller may be waiting again under the same attempt
-    // number.
-    sendRefusal(step, job, NOT_READY, MIN_JOB_RETRY_US, because('job-abandoned'));
-  } else if (job.isStarted) interrupt(step, job, STOP_AND_ANSWER);
+  if (envelope.body.isAbandoned === true) abandonJob(step, jobs, job);
+  else if (job.isStarted) interrupt(step, job, STOP_AND_ANSWER);
   else {
     discardJob(step, jobs, job);
     sendRefusal(step, job, CANCELLED, 0, because('cancelled-in-queue'));
   }
   return true;
+}
+
+/** Ends the jobs whose callers are gone (R5.3-5). */
+export function endOrphanedJobs(step: Step, jobs: Job[]): void {
+  const { node, now } = step;
+  const isOrphan = ({ asker, callerLostAtUs, stop }: Job): boolean =>
+    asker !== node.self && now.monoUs >= callerLostAtUs && stop !== STOP_AND_DISCARD;
+  for (const job of jobs.filter(isOrphan)) abandonJob(step, jobs, job);
+}
+
+/** Sends a refusal, because the caller may be waiting after all, e.g. again under the same attempt number. */
+function abandonJob(step: Step, jobs: Job[], job: Job): void {
+  discardJob(step, jobs, job);
+  sendRefusal(step, job, NOT_READY, MIN_JOB_RETRY_US, because('job-abandoned'));
 }
 
 /** Removes a waiting job, or stops a running one and discards its output. */

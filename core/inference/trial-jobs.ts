@@ -55,6 +55,7 @@ function createTrialJob({ node, now }: Step, number: number, model: string, vers
     originBoot: 0,
     n: 0,
     attempt: 0,
+    callerLostAtUs: 0,
     want: {
       model,
       prompt: TRIAL_PROMPT,

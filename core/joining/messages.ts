@@ -8,11 +8,10 @@
  */
 import { ANY_REQUEST, CHECK_US, type Message } from '../base/message.ts';
 import { countRefusal, REFUSAL_LATE } from '../base/refusals.ts';
-import type { Node, Step } from '../directory/node.ts';
+import type { Step } from '../directory/node.ts';
 import { Envelope } from '../kernel/envelope.ts';
 import type { Peer } from '../kernel/peers.ts';
 import { record } from '../kernel/shape.ts';
-import type { Now } from '../kernel/time.ts';
 import {
   approveShape,
   claimsShape,
@@ -25,6 +24,7 @@ import {
 } from '../membership/affiliation-bodies.ts';
 import { retryAffiliationStore, type Affiliation } from '../membership/affiliation.ts';
 import { onPodHostUnreached } from '../pods/client/client.ts';
+import { onCallerUnreachable } from '../requests/callers.ts';
 import { onPeerUnreachable } from '../requests/search.ts';
 import { dialBody, dialledBody, routeBody } from '../schema/device-bodies.ts';
 import * as kinds from '../schema/kinds.ts';
@@ -180,14 +180,17 @@ export function onAffiliationAlarm(step: Step, affiliation: Affiliation): void {
 
 /** The network device sends this in reply to DIAL, or with number 0 when any connection is refused. */
 function onDialled(step: Step, { peer }: kinds.Dialled, envelope: Envelope<typeof kinds.DIALLED>): void {
-  if (envelope.n === 0) onConnectionRefused(step.node, step.now, peer);
+  if (envelope.n === 0) onConnectionRefused(step, peer);
   else if (!onSeedDialled(step, envelope) && !onApplicantDialled(step, envelope))
     countRefusal(step.node, REFUSAL_LATE);
 }
 
-/** Handles a refused connection: requests that wait for the peer proceed immediately, as after a timeout. */
-function onConnectionRefused({ gateway, bridge, podClient }: Node, now: Now, peer: Peer | null): void {
+/** Handles a refused connection: requests that wait for the peer proceed immediately, and its own requests end soon. */
+function onConnectionRefused(step: Step, peer: Peer | null): void {
   if (peer === null) return;
+  const { now } = step;
+  const { gateway, bridge, podClient } = step.node;
+  onCallerUnreachable(step, peer);
   if (gateway !== null) onPeerUnreachable(gateway.searcher, now, peer);
   if (bridge !== null)
     for (const searcher of [bridge.outward, bridge.inward]) onPeerUnreachable(searcher, now, peer);

@@ -77,10 +77,11 @@ function prolongModelPull({ node, now }: Step, { origin, originBoot, n, body }: 
       wanted.dueUs = now.monoUs + node.config.parameters.chunkUs;
 }
 
-function prolongSearch({ node, now }: Step, { origin, originBoot, n, attempt, body }: Report): void {
-  for (const searcher of [node.gateway?.searcher, node.bridge?.outward, node.bridge?.inward]) {
+function prolongSearch(step: Step, { origin, originBoot, n, attempt, body }: Report): void {
+  const { gateway, bridge } = step.node;
+  for (const searcher of [gateway?.searcher, bridge?.outward, bridge?.inward]) {
     const search = searcher?.searches.get(origin, originBoot, n);
     if (search?.asked === body.peer && search.attempt === attempt && !search.isFinding)
-      prolongWait(searcher!, search, now, node.config.parameters.silenceUs);
+      prolongWait(step, searcher!, search);
   }
 }

@@ -43,7 +43,7 @@ export function ask<K extends Kind>(
     if (!search.isRedirected) search.tries++;
     search.isRedirected = false;
   }
-  search.attempt++;
+  search.attempt = ++search.attempts;
   (kind === CROSS && search.scope === SCOPE_ALL ? search.crossed : search.tried).push(asked);
   recordAttempt(searcher.targets, asked, now.monoUs, parameters);
   if (kind === RUN) noteJob(searcher.targets, asked, 'sentUs', now.monoUs);

@@ -34,6 +34,7 @@ import {
   cacheOutcome,
   type CachedOutcome,
 } from '../base/duplicate-cache.ts';
+import { abandoned } from './cancellation.ts';
 import { errorOfRejections } from './decide.ts';
 import { closeSearch, isOfOneCluster, onSearchDue, openSearch } from './search.ts';
 import { findNextWaiting, findPeeredNamed, isAtLimit, mayWaitForPlace } from './peering-limit.ts';
@@ -249,6 +250,17 @@ export function onOffered(step: Step, bridge: Bridge, envelope: Envelope<typeof 
   setOffers(step, bridge, offered);
 }
 
+/** Ends the requests whose callers are gone; see `callers.ts`. */
+function endOrphans(step: Step, bridge: Bridge, searcher: Searcher): void {
+  const { node, now } = step;
+  const isOrphan = ({ asker, callerLostAtUs, held }: Search): boolean =>
+    asker !== node.self && now.monoUs >= callerLostAtUs && held === null;
+  // Ending one request may end others that waited for its place, so each is looked up afresh.
+  const findOrphan = (): Search | undefined => searcher.searches.entries().find(isOrphan);
+  for (let orphan = findOrphan(); orphan !== undefined; orphan = findOrphan())
+    endCrossing(step, bridge, searcher, orphan, abandoned(orphan));
+}
+
 export function onBridgeAlarm(step: Step, bridge: Bridge): void {
   const { node, now } = step;
   for (const searcher of [bridge.outward, bridge.inward]) {
@@ -256,6 +268,7 @@ export function onBridgeAlarm(step: Step, bridge: Bridge): void {
     for (let due = searches.firstDue(now.monoUs); due !== undefined; due = searches.firstDue(now.monoUs)) {
       endCrossing(step, bridge, searcher, due, onSearchDue(step, searcher, due));
     }
+    if (now.monoUs >= searcher.nextWorkingUs) endOrphans(step, bridge, searcher);
     onSearcherAlarm(step, searcher);
   }
   onBorderAlarm(step, bridge);

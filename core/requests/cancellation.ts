@@ -4,7 +4,7 @@ import type { Envelope } from '../kernel/envelope.ts';
 import { NOBODY } from '../kernel/peers.ts';
 import { CANCEL, type Cancel } from '../schema/kinds.ts';
 import { CANCELLED, NOT_READY } from '../schema/outcomes.ts';
-import type { Step } from './node.ts';
+import type { Node, Step } from './node.ts';
 import { sendToAwaitedPeer, type Search, type Searcher } from './search-state.ts';
 import { because } from '../wording/reason.ts';
 
@@ -20,11 +20,17 @@ import { because } from '../wording/reason.ts';
 
 const ABANDONED: Cancel = { isAbandoned: true };
 
-/** Returns the search that the sender of a CANCEL or RESEND opened here, or null. */
+/** Returns the search that the sender of a CANCEL, RESEND or INQUIRE opened here, or null. */
 export function findSearchOfSender({ searches }: Searcher, envelope: Envelope): Search | null {
   const search = searches.get(envelope.origin, envelope.originBoot, envelope.n);
   const isOwn = search?.asker === envelope.from && search.askerAttempt === envelope.attempt;
   return isOwn && search.plan === null ? search : null;
+}
+
+/** Like `findSearchOfSender`, among a bridge's searches in both directions. */
+export function findCrossingOfSender({ bridge }: Node, envelope: Envelope): Search | null {
+  if (bridge === null) return null;
+  return findSearchOfSender(bridge.outward, envelope) ?? findSearchOfSender(bridge.inward, envelope);
 }
 
 /** Cancels a search. Returns its outcome if no other node is working on it. */

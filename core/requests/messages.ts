@@ -2,6 +2,7 @@
 import { ANY_REQUEST, atRole, CHECK_US, type Message } from '../base/message.ts';
 import { onJobPiece } from '../inference/job-pieces.ts';
 import { ACCELERATOR } from '../kernel/peers.ts';
+import { record } from '../kernel/shape.ts';
 import { EMPTY_REGION, isTestRequest } from '../membership/testers.ts';
 import { onFindClusters } from '../peering/border.ts';
 import { clustersBody, findClustersBody, offeredBody } from '../schema/border-bodies.ts';
@@ -10,9 +11,10 @@ import { CONTROL, REQUESTS } from '../schema/message-classes.ts';
 import { cancelBody, crossBody, pieceBody, resendBody } from '../schema/request-bodies.ts';
 import { requestSpecShape } from '../schema/request-spec.ts';
 import { onCross, onOffered } from './bridge.ts';
+import { onInquiry, onWaiting } from './callers.ts';
 import { onAsk, onClusters, relayFindClusters } from './gateway.ts';
 import type { Node, Step } from './node.ts';
-import { receivePiece } from './replies.ts';
+import { receiveProgress } from './replies.ts';
 import { receiveCancel, receiveResend } from './stream-control.ts';
 
 const atGateway = atRole((node: Node) => node.gateway);
@@ -65,7 +67,7 @@ export const REQUEST_MESSAGES: readonly Message<Step>[] = [
     sentBy: 'anybody',
     on(step, _, envelope) {
       const { compute } = step.node;
-      if (envelope.from >= 0) return receivePiece(step, envelope);
+      if (envelope.from >= 0) return receiveProgress(step, envelope);
       return compute !== null && envelope.from === ACCELERATOR && onJobPiece(step, compute.jobs, envelope);
     },
   },
@@ -79,6 +81,39 @@ export const REQUEST_MESSAGES: readonly Message<Step>[] = [
     costUs: CHECK_US + 10,
     sentBy: 'anybody',
     on: (step, _, envelope) => receiveResend(step, envelope),
+  },
+  {
+    kind: kinds.WAITING,
+    operation: 'waiting',
+    direction: 'gateway or bridge → compute or bridge',
+    section: 'R5.3-5',
+    body: record({}),
+    class: REQUESTS,
+    costUs: CHECK_US + 10,
+    sentBy: 'anybody',
+    on: (step, _, envelope) => onWaiting(step, envelope.from),
+  },
+  {
+    kind: kinds.INQUIRE,
+    operation: 'inquire',
+    direction: 'gateway or bridge → compute or bridge',
+    section: 'R5.3-5',
+    body: record({}),
+    class: REQUESTS,
+    costUs: CHECK_US + 10,
+    sentBy: 'anybody',
+    on: (step, _, envelope) => onInquiry(step, envelope),
+  },
+  {
+    kind: kinds.STALLED,
+    operation: 'stalled',
+    direction: 'bridge → caller, and back along the path',
+    section: 'R5.3-5',
+    body: record({}),
+    class: REQUESTS,
+    costUs: CHECK_US + 10,
+    sentBy: 'anybody',
+    on: (step, _, envelope) => receiveProgress(step, envelope),
   },
   {
     kind: kinds.CANCEL,

@@ -25,7 +25,7 @@ import { createHistory, historyShape } from './history.ts';
 import { STAGES } from '../schema/outcomes.ts';
 import { createIndexCache, indexCacheShape } from './index-cache.ts';
 import { priorityShape } from '../schema/priority.ts';
-import { requestSpecShape } from '../schema/request-spec.ts';
+import { pauseLimitUs, requestSpecShape } from '../schema/request-spec.ts';
 
 /** The scope of a search. A gateway's covers all stages, and a bridge's goes either out of its cluster or into it. */
 export const SCOPE_ALL = 0;
@@ -49,6 +49,9 @@ const streamShape = record({
 });
 export type Stream = Of<typeof streamShape>;
 
+/** An attempt that has timed out, although its peer may only have paused; see `pauses.ts`. */
+const pausedShape = record({ peer, attempt: integer, stage: upTo(STAGES.length - 1), peerLostAtUs: integer });
+
 /** The state of an open request while this node looks for a node to serve it. */
 export const searchShape = record({
   key: integer,
@@ -58,6 +61,8 @@ export const searchShape = record({
   /** The caller and its attempt number. */
   asker: peer,
   askerAttempt: integer,
+  /** When a bridge gives the request up, unless its caller sends a keep-alive first. */
+  callerLostAtUs: integer,
   scope: upTo(SCOPE_AGENT),
   want: shared(requestSpecShape),
   /** The plan of the agent to start, or null. */
@@ -70,6 +75,11 @@ export const searchShape = record({
   asked: peer,
   attempt: integer,
   silentAtUs: integer,
+  /** When the peer's silence becomes too long for a pause. 0 before its acknowledgement, and once it is known to be down. */
+  peerLostAtUs: integer,
+  paused: optional(pausedShape),
+  /** The highest attempt number so far. */
+  attempts: integer,
   /** The send time, for measuring the round trip; 0 after the first acknowledgement. */
   askedUs: integer,
   /** The shortest retry delay that an overloaded peer has recommended, or 0. */
@@ -172,13 +182,20 @@ export function awaitPeer(
 ): void {
   search.asked = asked;
   search.askedUs = now.monoUs;
-  search.silentAtUs = now.monoUs + timeoutUs;
+  search.peerLostAtUs = 0;
   if (!search.isFinding) searcher.inFlight.set(asked, (searcher.inFlight.get(asked) ?? 0) + 1);
-  searcher.searches.deadlines.set(search.key, Math.min(search.silentAtUs, search.deadlineUs));
+  setTimeoutAt(searcher, search, now.monoUs + timeoutUs);
 }
 
-export function prolongWait(searcher: Searcher, search: Search, now: Now, timeoutUs: number): void {
-  search.silentAtUs = now.monoUs + timeoutUs;
+/** Restarts the timeouts, because the awaited peer has shown that it is working. */
+export function prolongWait({ node, now }: Step, searcher: Searcher, search: Search): void {
+  const { parameters } = node.config;
+  search.peerLostAtUs = now.monoUs + pauseLimitUs(parameters);
+  setTimeoutAt(searcher, search, now.monoUs + parameters.silenceUs);
+}
+
+export function setTimeoutAt(searcher: Searcher, search: Search, atUs: number): void {
+  search.silentAtUs = atUs;
   searcher.searches.deadlines.set(search.key, Math.min(search.silentAtUs, search.deadlineUs));
 }
 
@@ -192,6 +209,7 @@ export function releasePeer(searcher: Searcher, search: Search): void {
     if (search.isRetrying) searcher.retriesInFlight--;
     search.isRetrying = false;
   }
+  if (search.paused?.attempt === search.attempt) search.paused = null;
   search.isFinding = false;
   search.asked = NOBODY;
 }

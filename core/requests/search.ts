@@ -43,10 +43,12 @@ import {
 } from '../schema/outcomes.ts';
 import {
   hasStreamed,
+  prolongWait,
   releasePeer,
   SCOPE_ALL,
   SCOPE_OUTWARD,
   reject,
+  setTimeoutAt,
   type Search,
   type Searcher,
 } from './search-state.ts';
@@ -54,9 +56,18 @@ import { endSpillover, isSpillingOver } from './spillover.ts';
 import { cacheLookup, mergeLookups, recordIndexTimeout } from './index-cache.ts';
 import { advance, isPastDeadline, estimateRetryUs } from './stages.ts';
 import { slotsFor, type Priority } from '../schema/priority.ts';
-import { STREAM_STALL_US, type RequestSpec } from '../schema/request-spec.ts';
+import { pauseLimitUs, STREAM_STALL_US, type RequestSpec } from '../schema/request-spec.ts';
 import { abandonAttempt, cancelled } from './cancellation.ts';
 import { onWorking } from './keep-alives.ts';
+import {
+  dropSuspended,
+  fallBack,
+  inquire,
+  isLastResort,
+  mayHavePaused,
+  reportStall,
+  suspendAttempt,
+} from './pauses.ts';
 import { MODEL_RESTARTED, brokenStream, expiredStream, takePiece } from './streams.ts';
 import { boundGeneratedTokens, boundPromptTokens } from './token-bounds.ts';
 import { because, codeOf, type Reason } from '../wording/reason.ts';
@@ -77,12 +88,14 @@ export function openSearch(
 ): Outcome | null {
   const { node, now } = step;
   const { searches } = searcher;
+  const callerLostAtUs = now.monoUs + pauseLimitUs(node.config.parameters);
   if (searches.holds(envelope.origin, envelope.originBoot, envelope.n)) {
     const open = searches.get(envelope.origin, envelope.originBoot, envelope.n)!;
     if (mayTakeOver(node, open, envelope)) {
       // The remote cluster timed out and retried through another of its bridges, so send the answer to the new bridge.
       open.asker = envelope.from;
       open.askerAttempt = envelope.attempt;
+      open.callerLostAtUs = callerLostAtUs;
     }
     if (open.asker === envelope.from) reply(step, envelope, kinds.WORKING, { by: node.self, ahead: 0 });
     else countRefusal(node, REFUSAL_REPLAYED);
@@ -98,6 +111,7 @@ export function openSearch(
     n: envelope.n,
     asker: envelope.from,
     askerAttempt: envelope.attempt,
+    callerLostAtUs,
     scope,
     want,
     plan,
@@ -107,6 +121,9 @@ export function openSearch(
     asked: NOBODY,
     attempt: 0,
     silentAtUs: NEVER_US,
+    peerLostAtUs: 0,
+    paused: null,
+    attempts: 0,
     askedUs: 0,
     retryAfterUs: 0,
     isFinding: false,
@@ -173,6 +190,7 @@ export function onPiece(
   if (isPastDeadline(search, step.now)) return tooLate(search, step.now, because('first-piece-late'));
   const outcome = takePiece(step, search, envelope.body);
   if (outcome !== null) return outcome;
+  dropSuspended(search);
   // A piece counts as a keep-alive, but not as a round-trip sample.
   search.askedUs = 0;
   onWorking(step, searcher, search);
@@ -197,6 +215,7 @@ export function onAnswer(
   learnFromAnswer(node, searcher, search, now, answer);
   noteSuccess(searcher.targets, search.asked);
   releasePeer(searcher, search);
+  search.paused = null;
   if (check !== null) assertBreaker(searcher.targets.get(envelope.from), search.stage, 'answer');
   // A node that was paused may process a queued answer before its overdue deadline timer.
   if (isPastDeadline(search, now)) return tooLate(search, now, because('answer-late'));
@@ -308,6 +327,7 @@ export function onRefused(
     // Another bridge would refuse for the same reason, so do not ask it.
     const isFinal = search.scope === SCOPE_ALL && code !== CLUSTER_UNREACHABLE && code !== NOT_READY;
     if (isFinal) {
+      if (fallBack(step, searcher, search)) return null;
       const isOfRejections = [NO_CAPABLE_NODE, NO_ELIGIBLE_NODE, OVERLOADED, TRUST_TOO_LOW].includes(code);
       const named = isOfRejections ? errorOfRejections(search.rejected) : code;
       return refusal(named, detail, search.rejected, named === OVERLOADED ? estimateRetryUs(search) : 0);
@@ -328,12 +348,26 @@ function endOfStream(search: Search, code: ErrorCode, detail: Reason): Outcome {
   return isPassedOn ? refusal(code, detail, search.rejected) : brokenStream(search, detail);
 }
 
+/** Handles a bridge's report that its next hop is silent. The bridge keeps the request while this node tries others. */
+export function onStalled(step: Step, searcher: Searcher, search: Search): Outcome | null {
+  if (search.isFinding || search.stage !== STAGE_FEDERATION) return null;
+  prolongWait(step, searcher, search);
+  if (isLastResort(search)) {
+    reportStall(step, search);
+    return null;
+  }
+  suspendAttempt(searcher, search, step.now);
+  endSpillover(search);
+  return advance(step, searcher, search);
+}
+
 /** Times out all searches that wait for a peer immediately, because the connection to it was refused. */
-export function onPeerUnreachable({ searches }: Searcher, now: Now, peer: Peer): void {
-  for (const search of searches.entries()) {
+export function onPeerUnreachable(searcher: Searcher, now: Now, peer: Peer): void {
+  for (const search of searcher.searches.entries()) {
+    if (search.paused?.peer === peer) search.paused = null;
     if (search.asked !== peer) continue;
-    search.silentAtUs = now.monoUs;
-    searches.deadlines.set(search.key, now.monoUs);
+    search.peerLostAtUs = 0;
+    setTimeoutAt(searcher, search, now.monoUs);
   }
 }
 
@@ -341,11 +375,17 @@ export function onPeerUnreachable({ searches }: Searcher, now: Now, peer: Peer):
 export function onSearchDue(step: Step, searcher: Searcher, search: Search): Outcome | null {
   const { node, now } = step;
   if (now.monoUs < search.deadlineUs && search.asked !== NOBODY) {
+    if (isLastResort(search) && mayHavePaused(search, now)) {
+      inquire(step, searcher, search);
+      return null;
+    }
     const reason = search.stage === STAGE_FEDERATION ? REJECTED_UNREACHABLE : REJECTED_SILENT;
     const silent = search.asked;
     const cluster = clusterOf(node, silent);
     const isFinding = search.isFinding;
-    releasePeer(searcher, search);
+    // The peer may still hear this node, and would then take its keep-alives for interest in the request.
+    if (isLastResort(search)) abandonAttempt(step, search);
+    suspendAttempt(searcher, search, now);
     if (!isFinding) recordPeerFailure(step, searcher, silent);
     // The host may have started the agent, so a retry could start it twice (R5.3-2).
     if (!isFinding && search.plan !== null)

@@ -56,6 +56,7 @@ import {
   type Search,
   type Searcher,
 } from './search-state.ts';
+import { fallBack } from './pauses.ts';
 import { hasPlace, isAtLimit } from './peering-limit.ts';
 import type { RoutingPure } from './router.ts';
 import { endSpillover, keepOrSpill } from './spillover.ts';
@@ -92,6 +93,7 @@ export function advance(step: Step, searcher: Searcher, search: Search): Outcome
   if (search.scope === SCOPE_ALL && askBridge(step, searcher, search)) return null;
   if (search.scope === SCOPE_OUTWARD && askCluster(step, searcher, search)) return null;
   if (endSpillover(search)) return advance(step, searcher, search);
+  if (fallBack(step, searcher, search)) return null;
 
   const hasNoLookupResult =
     search.scope !== SCOPE_OUTWARD && search.candidates === null && search.rejected.length === 0;
@@ -169,7 +171,7 @@ function askIndex({ node, now, out }: Step, searcher: Searcher, search: Search):
   search.isFinding = true;
   const { model, minTrust, allowedRegions } = search.want;
   const body: Find = { model, withBridges: search.scope === SCOPE_ALL, minTrust, allowedRegions };
-  search.attempt++;
+  search.attempt = ++search.attempts;
   out.send(FIND, node.self, index, search.origin, search.originBoot, search.n, search.attempt, body);
   awaitPeer(searcher, search, now, index, node.config.parameters.findTimeoutUs);
   return true;

@@ -3,7 +3,7 @@ import { onResendPieces } from '../inference/job-pieces.ts';
 import { onCancelJob } from '../inference/stopping.ts';
 import type { Envelope } from '../kernel/envelope.ts';
 import { endCrossing } from './bridge.ts';
-import { abandoned, cancelSearch, findSearchOfSender } from './cancellation.ts';
+import { abandoned, cancelSearch, findCrossingOfSender, findSearchOfSender } from './cancellation.ts';
 import { onUserCancel } from './gateway.ts';
 import { sendToAwaitedPeer } from './search-state.ts';
 import { NOBODY } from '../kernel/peers.ts';
@@ -27,10 +27,9 @@ export function receiveCancel(step: Step, envelope: Envelope<typeof CANCEL>): vo
 }
 
 export function receiveResend(step: Step, envelope: Envelope<typeof RESEND>): void {
-  const { bridge, compute } = step.node;
+  const { compute } = step.node;
   if (compute !== null && onResendPieces(step, compute.jobs, envelope)) return;
-  const search =
-    bridge && (findSearchOfSender(bridge.outward, envelope) ?? findSearchOfSender(bridge.inward, envelope));
+  const search = findCrossingOfSender(step.node, envelope);
   if (search === null || search.asked === NOBODY || search.isFinding) countRefusal(step.node, REFUSAL_LATE);
   else sendToAwaitedPeer(step, search, RESEND, envelope.body);
 }

@@ -153,6 +153,9 @@ declare module '../kernel/payload.ts' {
     [kinds.STEP]: AskStep;
     [kinds.CANCEL]: Cancel;
     [kinds.RESEND]: Resend;
+    [kinds.INQUIRE]: EmptyBody;
+    [kinds.WAITING]: EmptyBody;
+    [kinds.STALLED]: EmptyBody;
     [kinds.POD_WRITE]: PodWrite;
     [kinds.POD_READ]: PodRead;
     [kinds.POD_DELETE]: PodDelete;

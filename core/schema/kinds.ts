@@ -68,6 +68,7 @@ export const STEP = kindOf('REQUEST', 8);
 /** See `cancelBody`. It is also what a node sends its ACCELERATOR to stop a job. */
 export const CANCEL = kindOf('REQUEST', 13);
 export const RESEND = kindOf('REQUEST', 14);
+export const INQUIRE = kindOf('REQUEST', 40);
 export const POD_WRITE = kindOf('REQUEST', 16);
 export const POD_READ = kindOf('REQUEST', 17);
 export const POD_DELETE = kindOf('REQUEST', 18);
@@ -108,6 +109,8 @@ export const MODEL_STATE = kindOf('RESPONSE', 25);
 export const POD_UPLOADED = kindOf('RESPONSE', 32);
 export const MAJORITY_RESET = kindOf('RESPONSE', 33);
 export const POD_WORKING = kindOf('RESPONSE', 34);
+export const WAITING = kindOf('RESPONSE', 40);
+export const STALLED = kindOf('RESPONSE', 41);
 
 export const MEMBERS = kindOf('REPLICATE', 0);
 export const ROWS = kindOf('REPLICATE', 1);

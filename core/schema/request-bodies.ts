@@ -108,8 +108,8 @@ const pieceFields = record({
 });
 export type Piece = WithOptional<Of<typeof pieceFields>, 'source' | 'provider' | 'run'>;
 export const pieceBody: Shape<Piece> = pieceFields;
-/** A compute node keeps this many pieces of a job for a RESEND, and a gateway buffers this many. */
-export const MAX_KEPT_PIECES = 128;
+/** A compute node keeps this many pieces of a job for a RESEND, and a gateway buffers this many. They cover a pause at the default `pieceUs`. */
+export const MAX_KEPT_PIECES = 512;
 /** REQUEST/resend: a gateway has missed pieces, and asks the compute node, hop by hop, for those from this index on. */
 export const resendBody = record({ index: integer });
 export type Resend = Readonly<Of<typeof resendBody>>;

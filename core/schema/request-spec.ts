@@ -26,6 +26,10 @@ export const MAX_DEADLINE_US = 60_000_000;
 export const MAX_STREAM_US = 600_000_000;
 /** A stream that has begun ends with an error if no piece arrives for this long. */
 export const STREAM_STALL_US = 60_000_000;
+/** A running answer survives a pause of this length on any hop (R5.3-5). */
+const MAX_PAUSE_US = 30_000_000;
+/** The time that a connection needs after a pause to deliver messages again. */
+const RECONNECT_US = 5_000_000;
 /** Wall clocks are assumed to differ by no more than this (R5.3-3). */
 export const WALL_SKEW_BOUND_US = 30_000_000;
 
@@ -97,6 +101,12 @@ export function deadlineLimitUs({ pods }: RequestSpec, { maxDeadlineUs }: Parame
  */
 export function extraRememberUs(leftUs: number, { maxDeadlineUs }: Parameters): number {
   return Math.max(0, Math.min(leftUs, maxDeadlineUs) - MINUTE_US);
+}
+
+/** Returns the silence after which a node gives up the caller or the source of a running answer (R5.3-5). */
+export function pauseLimitUs({ silenceUs }: Parameters): number {
+  // `silenceUs` covers the gaps between keep-alives before and after the pause.
+  return MAX_PAUSE_US + RECONNECT_US + silenceUs;
 }
 
 /** Returns true if the deadline has passed even when allowing for the maximum clock skew (R5.3-3). */

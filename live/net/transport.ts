@@ -10,6 +10,8 @@ import { Server, type Socket } from 'socket.io';
 import { decodeEnvelope, MAX_ENVELOPE_BYTES } from '../../core/node/codec.ts';
 import { Envelope } from '../../core/kernel/envelope.ts';
 import { NO_ADDRESS } from '../../core/schema/admission-documents.ts';
+import { DEFAULT_PARAMETERS } from '../../core/schema/parameters.ts';
+import { pauseLimitUs } from '../../core/schema/request-spec.ts';
 import type { ContentError } from './content-errors.ts';
 import type { ContentTransfer } from './content-transfer.ts';
 import { FrameBlobs } from './frame-blobs.ts';
@@ -102,6 +104,8 @@ export class Transport {
       transports: ['websocket'],
       maxHttpBufferSize: MAX_FRAME_BYTES,
       perMessageDeflate: false,
+      // A connection must outlast a pause of either end (R5.3-5). `LinkWatch` detects a dropped one sooner.
+      pingTimeout: pauseLimitUs(DEFAULT_PARAMETERS) / 1_000,
     });
     this.identity = options.identity;
     this.instances = new Instances(address);

@@ -4,7 +4,7 @@ import { NETWORK, type Peer } from '../../core/kernel/peers.ts';
 import { measureEnvelope } from '../base/body-sizes.ts';
 import { Envelope, createEnvelope } from '../../core/kernel/envelope.ts';
 import { classOfKind } from '../../core/node/inbox.ts';
-import { ASK, DIALLED, TRANSFERRING, TYPES, typeOfKind } from '../../core/schema/kinds.ts';
+import { ASK, DIALLED, TRANSFERRING, TYPES, typeOfKind, WORKING } from '../../core/schema/kinds.ts';
 import { CLASSES } from '../../core/node/message-classes.ts';
 import { refsIn } from '../base/contents.ts';
 import { EnvelopePool } from './envelope-pool.ts';
@@ -94,12 +94,13 @@ export class Transport {
 
   /**
    * Simulates "connection refused" from a stopped node. The caller learns of it after one round trip, unless the link
-   * is faulty.
+   * is faulty. So does a node that is still working for the stopped one.
    */
   refuseConnection(machine: Machine, { kind, from, origin }: Envelope): void {
     const { network, machines, nowUs } = this.world;
     const asker = machines[from];
-    if (!isQuestion(kind) || network.link(machine.cluster, asker.cluster).harms.length > 0) return;
+    if (!(isQuestion(kind) || kind === WORKING)) return;
+    if (network.link(machine.cluster, asker.cluster).harms.length > 0) return;
     const header = { from: NETWORK, to: from, origin: from };
     const notice = createEnvelope(header, DIALLED, { peer: machine.peer, isReached: false, detail: '' });
     notice.sizeBytes = measureEnvelope(notice);

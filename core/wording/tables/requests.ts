@@ -57,6 +57,7 @@ export const REQUESTS = {
   'answer-late': 'the answer came after the deadline',
   'agent-host-timed-out': 'the agent’s compute node timed out',
   'stream-source-timed-out': 'the node that was sending it has stopped responding',
+  'request-unknown': 'the node no longer has the request, e.g. after a restart',
   'load-shed': 'a similar request has just found all nodes full',
   'no-answer-by-deadline': 'the deadline passed before an answer came',
   'index-timed-out': 'no index node answered',

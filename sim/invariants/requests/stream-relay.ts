@@ -14,7 +14,7 @@ import { callsIn, type CallId } from '../support/open-work.ts';
 import { INVALID_REQUEST } from '../support/constants.ts';
 
 /** The number of pieces that a compute node keeps and a gateway buffers. */
-const WINDOW = 128;
+const WINDOW = 512;
 /** The value of `Job.stop` for a job whose output is dropped. */
 const DISCARDED = 1;
 /** The peer number of a node's own accelerator. */
@@ -167,16 +167,18 @@ export class StreamRelayCheck extends InternalCheck {
   private dutiesToCallee(world: World, machine: Machine, envelope: Envelope, call: CallId): Duty[] {
     const { kind, from, body } = envelope;
     const search = findCall(machine, from, call);
-    if (search?.isFinding === true) return [];
+    const isSuspended = search !== undefined && search.attempt !== call.attempt;
+    // A suspended attempt is resumed only by its output.
+    if (isSuspended ? kind !== PIECE : search?.isFinding === true) return [];
     if (kind === REFUSED)
       return search !== undefined && body.code === INVALID_REQUEST ? [[REFUSED, search.asker]] : [];
     if (search === undefined) return [[CANCEL, from]];
-    const duties = kind === PIECE ? this.dutiesOfPiece(world, search, body) : [];
+    const duties = kind === PIECE ? this.dutiesOfPiece(world, search, from, body) : [];
     return this.cancelled.has(search) ? [...duties, [CANCEL, from]] : duties;
   }
 
-  private dutiesOfPiece({ nowUs }: World, search: Search, piece: Piece): Duty[] {
-    const { asker, asked, origin } = search;
+  private dutiesOfPiece({ nowUs }: World, search: Search, source: number, piece: Piece): Duty[] {
+    const { asker, origin } = search;
     if (asker !== origin) return [[PIECE, asker, piece.index]];
     const run = piece.run ?? 0;
     let stream = this.received.get(search);
@@ -190,12 +192,12 @@ export class StreamRelayCheck extends InternalCheck {
     const duties: Duty[] = [];
     for (let index = due; index < indexes.firstMissing; index++) duties.push([PIECE, asker, index]);
     if (indexes.size > indexes.firstMissing && nowUs >= stream.resendDueUs)
-      duties.push([RESEND, asked, indexes.firstMissing]);
+      duties.push([RESEND, source, indexes.firstMissing]);
     return duties;
   }
 }
 
-/** Returns the search that awaits this reply. */
+/** Returns the search that awaits this reply, or has suspended its attempt. */
 function findCall(
   { node }: Machine,
   from: number,
@@ -204,6 +206,7 @@ function findCall(
   for (const { searches } of searchersOf(node)) {
     const search = searches.get(origin, originBoot, n);
     if (search?.asked === from && search.attempt === attempt) return search;
+    if (search?.paused?.peer === from && search.paused.attempt === attempt) return search;
   }
   return undefined;
 }

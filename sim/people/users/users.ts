@@ -10,6 +10,7 @@ import {
   UNKNOWN_OUTCOME,
   type ErrorCode,
 } from '../../../core/schema/outcomes.ts';
+import { STREAM_STALL_US } from '../../../core/schema/request-spec.ts';
 import { WALL_EPOCH_US } from '../../base/clocks.ts';
 import { LENGTH_MARK, outputTokensOf } from '../../devices/accelerator.ts';
 import type { ConsentFlow } from '../consent/consent-flow.ts';
@@ -356,12 +357,19 @@ export class Users implements Population {
     // Once a stream has started, it has only an idle timeout and is not retried.
     const isStreaming = request.firstTokenUs !== null;
     const dueUs = isStreaming ? request.lastHeardUs : request.askedUs + request.want.timeLeftUs;
-    if (nowUs >= dueUs + Math.max(GRACE_US, this.world.pace.minTimeoutUs)) {
+    const graceUs = isStreaming && this.isConnected(request) ? STREAM_STALL_US : GRACE_US;
+    if (nowUs >= dueUs + Math.max(graceUs, this.world.pace.minTimeoutUs)) {
       this.end(request, UNKNOWN_OUTCOME, null, null);
       return;
     }
     if (!isStreaming && nowUs - request.lastHeardUs >= this.retryUs) this.send(request);
     this.world.schedulePlan(this, nowUs + this.retryUs, request.user, slot);
+  }
+
+  /** Returns false if the gateway has stopped since its last message, which closes the user's connection. */
+  private isConnected(request: UserRequest): boolean {
+    const { isUp, anchorUs } = this.gatewayOf(request);
+    return isUp && anchorUs <= request.lastHeardUs;
   }
 
   private end(

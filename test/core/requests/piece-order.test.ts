@@ -7,7 +7,7 @@ import { takePiece } from '../../../core/requests/streams.ts';
 import { PIECE, RESEND, type Piece } from '../../../core/schema/kinds.ts';
 import { itProperty } from '../../support/property.ts';
 
-const WINDOW = 128;
+const WINDOW = 512;
 
 describe('the reordering of pieces at a gateway', () => {
   itProperty(
