@@ -27,7 +27,7 @@ import type { Senders, TesterRule } from '../base/message.ts';
 import { ACCELERATOR, DISK, KEYS, NETWORK, type Peer } from '../kernel/peers.ts';
 import { isIndexNode } from '../membership/members.ts';
 import { findRestriction } from '../economy/ledger/restrictions.ts';
-import { KEY_SPEND } from '../economy/api-keys/api-keys.ts';
+import { countsKeyTokens } from '../economy/api-keys/api-keys.ts';
 
 /** The retry delay, long enough for a starting node to learn the members. */
 const AGAIN_US = 500_000;
@@ -69,7 +69,7 @@ export function rejectsRole(step: Step, { sentBy, denial }: KindEntry, envelope:
 
 /** Refuses a user's request if a lock, a block or a closure forbids it (R2-14). Work that has begun may finish. */
 export function rejectsAccount(step: Step, { isOfUsers }: KindEntry, envelope: Envelope): boolean {
-  if (!isOfUsers || envelope.kind === KEY_SPEND) return false;
+  if (!isOfUsers || countsKeyTokens(envelope.kind)) return false;
   const error = findRestriction(step.node, step.now, envelope);
   if (error === null || isUsersRetry(step.node, envelope)) return false;
   reply(step, envelope, REFUSED, { code: error.code, retryAfterUs: 0, detail: error.detail, rejected: [] });

@@ -1,6 +1,6 @@
 /** The requests that a node refuses while it is marked or its cluster is closed (R6.1-14). */
 import { reply } from '../base/send.ts';
-import { KEY_SPEND, KEY_SUBMIT } from '../economy/api-keys/api-keys.ts';
+import { countsKeyTokens, KEY_SUBMIT } from '../economy/api-keys/api-keys.ts';
 import { POD_ERASE } from '../economy/erasure/erasure.ts';
 import { LEDGER_SUBMIT, LEDGER_SUBMITTED } from '../economy/ledger.ts';
 import type { LedgerDocument } from '../economy/ledger/documents.ts';
@@ -82,7 +82,7 @@ function isRefusedUse(node: Node, envelope: Envelope): boolean {
   const { kind, from, origin, body } = envelope;
   // A gateway may not have heard of the rollback yet, so a pod host refuses other readers itself.
   if (kind === kinds.POD_READ && body.owner !== origin && node.pods !== null) return true;
-  if (from !== origin || node.gateway === null || kind === KEY_SPEND) return false;
+  if (from !== origin || node.gateway === null || countsKeyTokens(kind)) return false;
   return !servesOwners(node) || !readsOrRevokes(envelope);
 }
 

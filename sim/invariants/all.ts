@@ -1,5 +1,6 @@
 import type { Lineage } from '../checks/lineage.ts';
 import { KeyLimitsCheck } from './economy/api-keys/limits.ts';
+import { KeyQuotaCheck } from './economy/api-keys/quotas.ts';
 import { KeyRevocationCheck } from './economy/api-keys/revocation.ts';
 import { RemittancesCheck } from './economy/settlement/remittances.ts';
 import { ASSERTED_NAMES, AssertedInvariant } from './asserted.ts';
@@ -260,6 +261,7 @@ const CLASSES = [
   ProtocolUpgradeCheck,
   KeyRevocationCheck,
   KeyLimitsCheck,
+  KeyQuotaCheck,
   VoucherCheck,
   AuditCheck,
   RemittancesCheck,

@@ -26,6 +26,7 @@ const ASSIGNED: Readonly<Record<string, readonly string[]>> = {
   'captured-vouchers': ['quarantine-holds', 'trust-earned'],
   'two-customers': [
     'api-key-revocation',
+    'api-key-quota',
     'settlements-true',
     'settlements-whole',
     'uses-counted',

@@ -3,7 +3,8 @@
  *
  * The owner signs a grant that holds the key's limits and the hash of its secret (documents.ts). The key hosts (hosts.ts)
  * replicate grants, revocations and token counts (replication.ts). A gateway accepts a key only while it holds a lease
- * from a majority of them (key-status.ts). The secret never enters the core, so journals cannot contain it.
+ * from a majority of them (key-status.ts), and counts running requests against its quota (reservations.ts). The secret
+ * never enters the core, so journals cannot contain it.
  *
  * The ledger's gossip cannot carry keys, because it never tells a node that it is up to date.
  */
@@ -22,13 +23,17 @@ import { mayOwnKeys } from './key-status.ts';
 import {
   KEYS_PAGE,
   KEYS_PULL,
+  KEYS_REFRESH,
   onKeyStored,
   onPage,
   onPull,
+  onRefresh,
   pageShape,
   pullShape,
+  refreshShape,
   runRound,
 } from './replication.ts';
+import { expireReservations, onReserve, reserveShape, type KeyReserve } from './reservations.ts';
 import {
   apiKeysShape,
   entryOfRecord,
@@ -59,12 +64,15 @@ export const KEY_SUBMIT = kindOf('REQUEST', 30);
 export const KEY_SUBMITTED = kindOf('ANNOUNCE', 31);
 /** Charges an answer's tokens to an API key. The gateway's HTTP layer sends this message on the key owner's behalf. */
 export const KEY_SPEND = kindOf('REQUEST', 31);
+/** Starts or ends a request's reservation of tokens. The HTTP layer sends it too. */
+export const KEY_RESERVE = kindOf('REQUEST', 35);
 
 declare module '../../kernel/payload.ts' {
   interface Bodies {
     [KEY_SUBMIT]: SignedKey;
     [KEY_SUBMITTED]: KeySubmitted;
     [KEY_SPEND]: KeySpend;
+    [KEY_RESERVE]: KeyReserve;
   }
 }
 
@@ -119,6 +127,26 @@ export const apiKeys: Feature<ApiKeys, SavedKeyState> = {
       on: onSpend,
     },
     {
+      kind: KEY_RESERVE,
+      operation: 'api-key-reserve',
+      direction: 'user → gateway',
+      body: reserveShape,
+      class: REQUESTS,
+      costUs: 20,
+      sentBy: 'users',
+      on: onReserve,
+    },
+    {
+      kind: KEYS_REFRESH,
+      operation: 'api-keys-refresh',
+      direction: 'gateway → key host',
+      body: refreshShape,
+      class: CONTROL,
+      costUs: 20,
+      sentBy: 'members',
+      on: (step, _body, { from }) => onRefresh(step, from),
+    },
+    {
       kind: KEYS_PULL,
       operation: 'api-keys-pull',
       direction: 'key host → key host',
@@ -162,7 +190,10 @@ export const apiKeys: Feature<ApiKeys, SavedKeyState> = {
     runRound(step, keys);
   },
   nextWakeUs: ({ nextRoundUs }) => nextRoundUs,
-  onWake: (step) => runRound(step, step.state!),
+  onWake(step) {
+    expireReservations(step, step.state!);
+    runRound(step, step.state!);
+  },
   onKept: onKeyStored,
   onLeaving(step) {
     if (step.state !== null) step.state.nextRoundUs = step.now.monoUs;
@@ -253,6 +284,11 @@ function onSpend(step: KeysStep, { id, tokens }: KeySpend, { from }: Envelope): 
   const sum = Math.min(spentAt(entry, self) + tokens, Number.MAX_SAFE_INTEGER);
   mergeKey(step, id, { grant: entry.grant, revocation: null, spent: [{ gateway: self, tokens: sum }] });
   if (step.node.affiliation?.isStopping === true) shareCounts(step);
+}
+
+/** Returns true for the messages that count a key's tokens. Requests that have begun still send them after a lock or a closure. */
+export function countsKeyTokens(kind: number): boolean {
+  return kind === KEY_SPEND || kind === KEY_RESERVE;
 }
 
 /** Stores the changed token counts without waiting for the next round, and asks the other key hosts to pull them. */

@@ -13,6 +13,9 @@ import { isRevokedByOperators } from '../ledger/standing.ts';
 /** The longest time for which a gateway accepts a key after its revocation was confirmed. */
 export const KEY_LEASE_US = 30 * SECOND_US;
 
+/** The longest time for which a request waits for other key hosts to reply. */
+export const SYNC_WAIT_US = 2 * SECOND_US;
+
 /** `unverified` means that the gateway cannot rule out a revocation. */
 export type KeyStatus =
   | 'active'
@@ -46,6 +49,18 @@ export function keyStatusOf(node: Node, now: Now, id: string): KeyStatus {
   if (isRevokedByOperators(recordsOf(node), id, entry.grant, now.wallUs)) return 'revoked';
   if (quotaTokens !== null && spentTokensOf(entry) >= quotaTokens) return 'used-up';
   return hasLease(node, now, keys, entry) ? 'active' : 'unverified';
+}
+
+/** Returns true if this node knows every key whose creation was confirmed before the monotonic time `sinceUs`. */
+export function hasKeysUpTo(node: Node, sinceUs: number): boolean {
+  const keys = apiKeysIn(node);
+  if (keys === null) return node.config.keyHosts?.every((host) => host === node.self) === true;
+  const sources = otherHostsOf(node, keys).filter((host) => hasSyncedSince(keys, host, sinceUs));
+  return formsMajority(node, keys.majority, [node.self, ...sources]);
+}
+
+export function hasSyncedSince({ links }: ApiKeys, host: Peer, sinceUs: number): boolean {
+  return (links.get(host)?.synced?.askedUs ?? -1) >= sinceUs;
 }
 
 /** Counts the keys that this node refuses because it may have lost their revocations with an earlier disk. */

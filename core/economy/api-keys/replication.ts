@@ -6,13 +6,14 @@ import type { Envelope } from '../../kernel/envelope.ts';
 import type { Peer } from '../../kernel/peers.ts';
 import { flag, integer, list, record, trailingField, type Of } from '../../kernel/shape.ts';
 import { SECOND_US } from '../../kernel/time.ts';
-import { isStarted } from '../../membership/members.ts';
+import { isStarted, liveMembersOf } from '../../membership/members.ts';
 import { kindOf } from '../../schema/kinds.ts';
 import { findSignedKeyError, idOfGrant } from './documents.ts';
 import { isKeyHost, otherHostsOf, updateHosts } from './hosts.ts';
 import {
   entriesAfter,
   flushKeys,
+  HOST_TYPES,
   hostListShape,
   isObsolete,
   keyRecordShape,
@@ -20,6 +21,8 @@ import {
   linkTo,
   mergeKey,
   recordOfEntry,
+  reservedShape,
+  sumReservations,
   type ApiKeys,
   type KeyRecord,
   type KeysStep,
@@ -30,11 +33,14 @@ import { reconfigureKeyHosts } from './majority.ts';
 
 export const KEYS_PULL = kindOf('REPLICATE', 30);
 export const KEYS_PAGE = kindOf('REPLICATE', 31);
+/** Starts replication ahead of the next round. A gateway's HTTP layer sends it to its own node; see `onRefresh`. */
+export const KEYS_REFRESH = kindOf('REPLICATE', 34);
 
 declare module '../../kernel/payload.ts' {
   interface Bodies {
     [KEYS_PULL]: Pull;
     [KEYS_PAGE]: Page;
+    [KEYS_REFRESH]: Of<typeof refreshShape>;
   }
 }
 
@@ -56,6 +62,8 @@ export const pullShape = record({
 });
 export type Pull = Readonly<Of<typeof pullShape>>;
 
+export const refreshShape = record({});
+
 export const pageShape = record({
   boot: integer,
   /** The page holds the changes after `after`, up to `through`. */
@@ -66,6 +74,7 @@ export const pageShape = record({
   askedUs: integer,
   horizonWallUs: integer,
   hosts: hostListShape,
+  reserved: reservedShape,
   majority: trailingField(hostReportShape),
   /** After a salvage or a rollback, the times up to which consents and API keys are void. */
   voidedWallUs: trailingField(integer),
@@ -87,6 +96,22 @@ function pullFromAll(step: KeysStep, keys: ApiKeys, hasNews: boolean): void {
   for (const host of otherHostsOf(step.node, keys)) pull(step, keys, host, hasNews);
 }
 
+/**
+ * Pulls from the other key hosts. A node that has never heard of a key forwards the message to them instead, and any
+ * that has keys starts the exchange. A request with an invented key thus starts no replication in a cluster without keys.
+ */
+export function onRefresh(step: KeysStep, from: Peer): void {
+  const { node, state: keys } = step;
+  if (!isStarted(node) || !isKeyHost(node)) return;
+  if (keys !== null && from === node.self) pullFromAll(step, keys, keys.majority.hasNews);
+  else if (keys !== null) {
+    updateHosts(step, keys);
+    if (otherHostsOf(node, keys).includes(from)) pull(step, keys, from, true);
+  } else if (from === node.self)
+    for (const host of new Set(HOST_TYPES.flatMap((type) => liveMembersOf(node, type))))
+      if (host !== node.self) step.send(KEYS_REFRESH, host, {});
+}
+
 /** Advances any change of the set of hosts, and tells the other hosts. */
 function advanceMajority(step: KeysStep, keys: ApiKeys): void {
   if (!isStarted(step.node) || !isKeyHost(step.node)) return;
@@ -104,7 +129,7 @@ function acceptReport({ node }: KeysStep, keys: ApiKeys, from: Peer, report: Hos
   return mergeReport(node, keys.majority, from, report);
 }
 
-function pull(step: KeysStep, keys: ApiKeys, host: Peer, hasNews = false): void {
+export function pull(step: KeysStep, keys: ApiKeys, host: Peer, hasNews = false): void {
   const link = linkTo(keys, host);
   if (keys.storing.size === 0) link.stored = link.complete;
   const { boot, received, stored } = link;
@@ -134,6 +159,7 @@ export function onPull(step: KeysStep, asked: Pull, envelope: Envelope): void {
     askedUs: asked.askedUs,
     horizonWallUs: keys.horizonWallUs,
     hosts: keys.hosts,
+    reserved: sumReservations(keys),
     majority: reportOf(keys.majority, asked.majority?.checksum),
     voidedWallUs: node.config.voidedWallUs ?? null,
     voidedKeysWallUs: node.config.voidedKeysWallUs ?? null,
@@ -158,7 +184,7 @@ export function onPage(step: KeysStep, page: Page, { from, origin, originBoot }:
   if (!page.isLast) return isProgress ? pull(step, keys, from) : undefined;
   link.complete = Math.max(link.complete, page.through);
   if (page.askedUs >= (link.synced?.askedUs ?? 0))
-    link.synced = { askedUs: page.askedUs, horizonWallUs: page.horizonWallUs };
+    link.synced = { askedUs: page.askedUs, horizonWallUs: page.horizonWallUs, reserved: page.reserved };
   noteAllData(keys.majority, from, page.majority);
   advanceMajority(step, keys);
 }

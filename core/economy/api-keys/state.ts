@@ -21,6 +21,8 @@ import { startMajority } from '../../majority/reconfiguration.ts';
 export const HOST_TYPES = ['gateway', 'index', 'pod-host'] as const;
 /** The limit on key hosts, including those that have left. A cluster that reaches it accepts no keys. */
 export const MAX_KEY_HOSTS = 256;
+/** This exceeds the number of requests that a gateway keeps open. */
+const MAX_KEYS_RESERVED = 4_096;
 const KEEP_EXPIRED_US = 7 * 24 * 3_600 * SECOND_US;
 
 const keyFields = {
@@ -54,6 +56,9 @@ const entryShape = record({
 });
 export type Entry = Of<typeof entryShape>;
 
+/** The tokens that a gateway has reserved for running requests, with one element for each key. */
+export const reservedShape = list(record({ id: keyId, tokens: integer }), MAX_KEYS_RESERVED);
+
 /** The progress of replication with one other key host. */
 const linkShape = record({
   /** The other host's boot, to which the next three positions refer. */
@@ -66,8 +71,8 @@ const linkShape = record({
   stored: integer,
   /** The position in this node's sequence up to which the other host has stored all changes. */
   acknowledged: integer,
-  /** When this node sent its last complete pull, and the other host's `horizonWallUs` at that time. */
-  synced: optional(record({ askedUs: integer, horizonWallUs: integer })),
+  /** When this node sent its last complete pull, and the other host's `horizonWallUs` and reservations at that time. */
+  synced: optional(record({ askedUs: integer, horizonWallUs: integer, reserved: reservedShape })),
 });
 export type Link = Of<typeof linkShape>;
 
@@ -76,6 +81,8 @@ export const apiKeysShape = record({
   position: integer,
   /** The pending write of each key whose signed documents are not on disk yet. */
   storing: table(keyId, integer),
+  /** The tokens that this gateway's running requests can use, by reservation number. A restart ends those requests. */
+  reservations: table(integer, record({ id: keyId, tokens: integer, sinceUs: integer })),
   hosts: hostListShape,
   majority: majorityShape,
   /** The latest write of this node's own record. */
@@ -104,6 +111,7 @@ export function loadingKeysOf(step: KeysStep): ApiKeys {
     entries: new Map(),
     position: 0,
     storing: new Map(),
+    reservations: new Map(),
     hosts: [],
     majority: createMajority(HOST_TYPES, false),
     ownWrite: 0,
@@ -150,6 +158,13 @@ export function mergeKey(step: KeysStep, id: string, { grant, revocation, spent 
 
 export function spentAt(entry: KeyRecord | undefined, gateway: Peer): number {
   return entry?.spent.find((one) => one.gateway === gateway)?.tokens ?? 0;
+}
+
+export function sumReservations({ reservations }: ApiKeys): Of<typeof reservedShape> {
+  const sums = new Map<string, number>();
+  for (const { id, tokens } of reservations.values())
+    sums.set(id, Math.min((sums.get(id) ?? 0) + tokens, Number.MAX_SAFE_INTEGER));
+  return [...sums].slice(0, MAX_KEYS_RESERVED).map(([id, tokens]) => ({ id, tokens }));
 }
 
 export function recordOfEntry({ grant, revocation, spent }: Entry): KeyRecord {

@@ -13,14 +13,15 @@ import { isSecretOf, readToken } from '../../base/api-token.ts';
 import type { LiveNode } from '../../node/live-node.ts';
 import { isCount } from '../base/ask-request.ts';
 import { Denied } from './denied.ts';
+import { KeyQuotas, type ApiKey } from './key-quotas.ts';
+import { synchroniseKey } from './key-sync.ts';
 import type { Client, GatewayUser, InferenceRequest, RequestOutcome } from '../inference/gateway-user.ts';
 
-export interface ApiKey {
-  readonly id: string;
-  readonly grant: Grant;
-}
-
 const MINUTE_MS = 60_000;
+/** The longest wait for running requests to release a quota. Proxies commonly close a silent connection after a minute. */
+const QUOTA_WAIT_MS = 30_000;
+const QUOTA_RESERVED =
+  "running requests have reserved the rest of this API key's quota; retry later, or give requests a lower limit of tokens";
 
 const DENIALS: Readonly<Record<Exclude<KeyStatus, 'active'>, ConstructorParameters<typeof Denied>>> = {
   unknown: [
@@ -52,7 +53,7 @@ const DENIALS: Readonly<Record<Exclude<KeyStatus, 'active'>, ConstructorParamete
   ],
 };
 
-const REFUSAL_REASONS = [...Object.keys(DENIALS), 'region', 'rate'];
+const REFUSAL_REASONS = [...Object.keys(DENIALS), 'region', 'rate', 'reserved'];
 const refusals = new WeakMap<LiveNode, Map<string, number>>();
 
 /** Returns the number of requests that the node has refused because of their API key, by reason. */
@@ -63,7 +64,7 @@ export function keyRefusalsOf(live: LiveNode): Map<string, number> {
 
 function refuse(
   live: LiveNode,
-  reason: keyof typeof DENIALS | 'region' | 'rate',
+  reason: keyof typeof DENIALS | 'region' | 'rate' | 'reserved',
   ...denial: ConstructorParameters<typeof Denied>
 ): Denied {
   const counts = keyRefusalsOf(live);
@@ -71,9 +72,11 @@ function refuse(
   return new Denied(...denial);
 }
 
-/** Throws Denied unless the key may be used now. The reason is revealed only to a caller with the right secret. */
-export function authenticateKey(live: LiveNode, text: string): ApiKey {
+/** Rejects with Denied unless the key may be used now. The reason is revealed only to a caller with the right secret. */
+export async function authenticateKey(live: LiveNode, text: string): Promise<ApiKey> {
   const token = readToken(text);
+  if (token !== null && !(await synchroniseKey(live, token.id)))
+    throw refuse(live, 'unverified', ...DENIALS.unverified);
   const grant = token === null ? undefined : apiKeysIn(live.driver.node)?.entries.get(token.id)?.grant;
   if (token === null || grant === undefined || !isSecretOf(token.secret, grant.secretHash))
     throw refuse(live, 'unknown', ...DENIALS.unknown);
@@ -90,6 +93,7 @@ function requireActive(live: LiveNode, id: string): void {
 export class KeyRequests {
   private readonly live: LiveNode;
   private readonly user: GatewayUser;
+  private readonly quotas: KeyQuotas;
   /** The start times of each key's requests in the last minute. The least recently used key comes first. */
   private readonly recent = new Map<string, number[]>();
   /** A retry with an Idempotency-Key gets the same answer or refusal object, which must not count twice. */
@@ -98,17 +102,22 @@ export class KeyRequests {
   constructor(live: LiveNode, user: GatewayUser) {
     this.live = live;
     this.user = user;
+    this.quotas = new KeyQuotas(live);
   }
 
-  /** Asks in the name of the key's owner. Rejects with Denied if the request exceeds the key's limits. */
-  async ask(
-    { id, grant }: ApiKey,
+  /**
+   * Admits a request, or rejects with Denied if it exceeds the key's limits. Resolves to a function that ends the
+   * request's reservation. The caller must call it once `ask` has ended for every part of the request.
+   */
+  async admit(
+    key: ApiKey,
     asked: InferenceRequest,
     idempotencyKey: string | null,
-    client: Client,
-  ): Promise<RequestOutcome> {
+    signal?: AbortSignal,
+  ): Promise<() => void> {
+    const { id, grant } = key;
     // Check again, because the key may have been revoked between the request's headers and its body.
-    if (client.isLaterPart !== true) requireActive(this.live, id);
+    requireActive(this.live, id);
     const forbidden = asked.regions.find((region) => !isRegionAllowed(grant.regions, region));
     if (forbidden !== undefined)
       throw refuse(
@@ -118,7 +127,25 @@ export class KeyRequests {
         'REGION_NOT_ALLOWED',
         `this API key is limited to ${grant.regions.join(', ')}, which excludes ${forbidden}`,
       );
-    if (client.isLaterPart !== true) this.countRequest(id, grant.requestsPerMinute);
+    this.countRequest(id, grant.requestsPerMinute);
+    const endMs = performance.now() + Math.min(QUOTA_WAIT_MS, asked.deadlineMs);
+    for (;;) {
+      const release = await this.quotas.reserve(key, asked, idempotencyKey);
+      if (release !== null) return release;
+      await this.quotas.pause();
+      requireActive(this.live, id);
+      if (performance.now() >= endMs || signal?.aborted === true)
+        throw refuse(this.live, 'reserved', 429, 'RATE_LIMIT_EXCEEDED', QUOTA_RESERVED, 1_000);
+    }
+  }
+
+  /** Asks in the name of the key's owner, for a request or a part of one that `admit` has accepted. */
+  async ask(
+    { id, grant }: ApiKey,
+    asked: InferenceRequest,
+    idempotencyKey: string | null,
+    client: Client,
+  ): Promise<RequestOutcome> {
     const question = { ...asked, apiKeyId: id, minTrust: Math.max(asked.minTrust, grant.minTrust) };
     const scoped = idempotencyKey === null ? null : `${id}\n${idempotencyKey}`;
     const outcome = await this.user.askFor(grant.owner, question, scoped, client);

@@ -8,11 +8,12 @@ import { isSigned } from '../../base/signed-request.ts';
 import { unlistedValidatorsOf } from '../../../core/governance/known-seats.ts';
 import { peerIdOf } from '../../net/peer-tls.ts';
 import type { LiveNode } from '../../node/live-node.ts';
-import { authenticateKey, type ApiKey } from './api-key-access.ts';
+import { authenticateKey } from './api-key-access.ts';
 import { SignatureError, type Authenticator } from './authenticator.ts';
 import { checkOpen } from './closed-cluster.ts';
 import { allowOrigin } from './cors.ts';
 import { Denied, sendDenied } from './denied.ts';
+import type { ApiKey } from './key-quotas.ts';
 import { rolesOf, type Role } from './roles.ts';
 import { ROUTES, type RouteRule } from './route-policy.ts';
 import { userPortOf } from './user-listener.ts';
@@ -73,12 +74,12 @@ export function createGuard(live: LiveNode, authenticator: Authenticator): Reque
     const rules: RouteRule[] = [];
     matches.set(request, rules);
     const decide = (): void => {
-      try {
-        if (admit(live, authenticator, rules, request, response)) next();
-      } catch (error) {
-        if (error instanceof Denied) sendDenied(request, response, error);
-        else next(error);
-      }
+      admit(live, authenticator, rules, request, response)
+        // The client may have left while the gateway looked up its API key.
+        .then((isAdmitted) => isAdmitted && !response.closed && next())
+        .catch((error: unknown) =>
+          error instanceof Denied ? sendDenied(request, response, error) : next(error),
+        );
     };
     // Express would answer OPTIONS by itself.
     if (request.method === 'OPTIONS') decide();
@@ -86,20 +87,20 @@ export function createGuard(live: LiveNode, authenticator: Authenticator): Reque
   };
 }
 
-/** Throws Denied unless the caller satisfies every matching rule. Returns false if a response has already been sent. */
-function admit(
+/** Rejects with Denied unless the caller satisfies every matching rule. Resolves to false if it has sent a response. */
+async function admit(
   live: LiveNode,
   authenticator: Authenticator,
   rules: readonly RouteRule[],
   request: Request,
   response: Response,
-): boolean {
+): Promise<boolean> {
   if (rules.length === 0)
     throw new Denied(404, 'NOT_FOUND', 'there is no such route on this port; check the method and the path');
   const needs = rules.flatMap(({ allow }) => (allow === 'public' ? [] : [allow]));
   let caller: Principal;
   try {
-    caller = identify(live, authenticator, request);
+    caller = await identify(live, authenticator, request);
   } catch (error) {
     if (error instanceof Denied && (error.status === 403 || needs.length === 0))
       checkOpen(live.driver.node, request, rules, []);
@@ -120,12 +121,12 @@ function admit(
   return true;
 }
 
-/** Throws Denied unless the caller has at least one role. */
-function identify(live: LiveNode, authenticator: Authenticator, request: Request): Principal {
+/** Rejects with Denied unless the caller has at least one role. */
+async function identify(live: LiveNode, authenticator: Authenticator, request: Request): Promise<Principal> {
   const { node } = live.driver;
   const token = tokenIn(request.get('Authorization'));
   if (token !== null) {
-    const key = authenticateKey(live, token);
+    const key = await authenticateKey(live, token);
     return { peer: key.grant.owner, roles: ['key'], key };
   }
   if (!isSigned(request.get('Authorization'))) return identifyNode(live, request);

@@ -69,7 +69,8 @@ export function routeAsk(
     key: string | null,
     ask: (question: InferenceRequest, client: Client) => Promise<RequestOutcome>,
   ): Promise<void> {
-    const grant = callerOf(response.req)?.key?.grant;
+    const apiKey = callerOf(response.req)?.key;
+    const grant = apiKey?.grant;
     const defaults = {
       regions: grant?.regions ?? defaultRegionsOf(live, response.req),
       // A prompt is personal unless its sender says otherwise.
@@ -77,6 +78,8 @@ export function routeAsk(
     };
     const question = readQuestion(body, defaults, maxDeadlineMsOf(live));
     if (typeof question === 'string') return sendError(response, 400, 'BAD_REQUEST', question);
+    const signal = disconnectSignal(response);
+    const release = apiKey && (await keys.admit(apiKey, question, key, signal));
     // JSON parsers skip a space, whereas an empty piece would tell the client that it may no longer retry.
     if (question.isStreamed) keepAlive(response, () => write(response, ' '));
     try {
@@ -85,7 +88,7 @@ export function routeAsk(
       const ending = await ask(question, {
         waitedMs: performance.now() - beganMs,
         // A client with an idempotency key may reconnect for the answer, so a disconnect cancels only streams.
-        ...(key === null || question.isStreamed ? { signal: disconnectSignal(response) } : {}),
+        ...(key === null || question.isStreamed ? { signal } : {}),
         onPiece: (text) => {
           streamed += text;
           writeLine(response, { piece: text });
@@ -100,6 +103,8 @@ export function routeAsk(
       sendOutcome(live, response, isLate && ending.code === OK ? { ...ending, ...LATE } : ending, streamed);
     } catch (error) {
       sendKeyReused(response, error);
+    } finally {
+      release?.();
     }
   }
 

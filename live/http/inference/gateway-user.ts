@@ -56,8 +56,6 @@ export interface InferenceRequest {
 export interface Client {
   /** How much of the deadline has already passed. */
   readonly waitedMs?: number;
-  /** True for all parts of a split batch but the first. An API key's limits admit the batch as one request. */
-  readonly isLaterPart?: boolean;
   /** Aborted when the client disconnects. The request is cancelled once no client waits for it (R5.3-6). */
   readonly signal?: AbortSignal;
   /** Receives the pieces of a streamed answer in order. The final answer may contain more text than the pieces did. */

@@ -14,17 +14,14 @@ export interface Served {
 }
 
 /** Runs any task through `ask`. Returns the joined result of all parts, or that of the first part that fails. */
-export async function askInParts(
-  task: Task,
-  ask: (part: Task, isLaterPart: boolean) => Promise<Served>,
-): Promise<Served> {
-  if (task.kind !== 'embed') return ask(task, false);
+export async function askInParts(task: Task, ask: (part: Task) => Promise<Served>): Promise<Served> {
+  if (task.kind !== 'embed') return ask(task);
   const vectors: Float32Array[] = [];
   let contextTokens = 0;
   let count = FIRST_PART_TEXTS;
   for (;;) {
     const inputs = task.inputs.slice(vectors.length, vectors.length + count);
-    const { ending, output } = await ask({ ...task, inputs }, vectors.length > 0);
+    const { ending, output } = await ask({ ...task, inputs });
     if (ending.answer === null || output?.kind !== 'embeddings') return { ending, output: null };
     vectors.push(...output.vectors);
     contextTokens += ending.answer.contextTokens;

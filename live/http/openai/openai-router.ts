@@ -128,7 +128,6 @@ function serve(
     const terms = readHeaders(request, defaultRegionsOf(live, request), caller?.key?.grant);
     const format = asked.responses ? new ResponsesFormat(asked, recent) : new CompletionsFormat(asked);
     const reply = new ApiReply(response, asked, format);
-    if (isStreamed) keepAlive(response, () => reply.keepAlive());
     const question = {
       model,
       task,
@@ -146,9 +145,11 @@ function serve(
         reply.write(text, details);
       },
     };
-    const { ending, output } = await askInParts(task, async (partTask, isLaterPart) => {
+    const release = caller?.key && (await keys.admit(caller.key, question, null, client.signal));
+    if (isStreamed) keepAlive(response, () => reply.keepAlive());
+    const { ending, output } = await askInParts(task, async (partTask) => {
       const part = { ...question, task: partTask };
-      const waiter = { ...client, isLaterPart, waitedMs: performance.now() - arrivalMsOf(response) };
+      const waiter = { ...client, waitedMs: performance.now() - arrivalMsOf(response) };
       const outcome = await (caller === undefined
         ? user.ask(part, null, waiter)
         : caller.key === undefined
@@ -156,7 +157,7 @@ function serve(
           : keys.ask(caller.key, part, null, waiter));
       metrics.observe((outcome.endedWallUs - outcome.askedWallUs) / 1_000_000);
       return { ending: outcome, output: readOutput(live, outcome, reply.streamed) };
-    });
+    }).finally(release);
     const hasStreamed = ending.firstTokenUs !== undefined;
     if (!response.headersSent) response.setHeader('x-request-id', headerValue(requestIdOf(live, ending)));
     if (ending.answer === null || output === null)

@@ -102,6 +102,20 @@ export function isInCluster({ scenario }: World, { fault }: ArmedFault, cluster:
   return [fault, ...(fault.more ?? [])].some(({ from, to }) => from.some(isOwn) || to.some(isOwn));
 }
 
+/** Returns true if a fault has acted on one of a cluster's gateways, or on a link between two of them, since `sinceUs`. */
+export function hadGatewayFault(world: World, cluster: number, sinceUs: number): boolean {
+  const gateways = world.machines.filter(
+    (one) => one.cluster === cluster && one.spec.types.includes('gateway'),
+  );
+  const isRelevant = (armed: ArmedFault): boolean => {
+    const { fault } = armed;
+    if ('bothWays' in fault) return gateways.some((from) => gateways.some((to) => isOnLink(fault, from, to)));
+    const isElsewhere = 'nodes' in fault && !gateways.some(({ spec }) => fault.nodes.includes(spec.name));
+    return !isElsewhere && isInCluster(world, armed, cluster);
+  };
+  return lastFaultUs(world, isRelevant) >= sinceUs;
+}
+
 /** Returns true if a fault was active on a link between two of a cluster's nodes. */
 export function hadInnerLinkFault(world: World, cluster: string, sinceUs: number): boolean {
   return lastFaultUs(world, (armed) => isInnerLinkFault(armed, cluster)) >= sinceUs;

@@ -1,5 +1,5 @@
 /** The orders, documents and queries that people send to a chosen node, each with its last reply. */
-import { KEY_SPEND, KEY_SUBMIT } from '../../../core/economy/api-keys/api-keys.ts';
+import { KEY_RESERVE, KEY_SPEND, KEY_SUBMIT } from '../../../core/economy/api-keys/api-keys.ts';
 import { LEDGER_SUBMIT } from '../../../core/economy/ledger.ts';
 import type { LedgerDocument } from '../../../core/economy/ledger/documents.ts';
 import { RECEIPT } from '../../../core/economy/usage/metering.ts';
@@ -13,8 +13,8 @@ import type { Identities } from '../../base/identities.ts';
 import { LedgerSubjects, type Subject } from './ledger-subjects.ts';
 import { readReply, type Result } from './replies.ts';
 
-/** Programs send these without a person doing anything: polls of the decision log, and the tokens that an API key has used. */
-const AUTOMATIC: readonly number[] = [GOVERNANCE_QUERY, KEY_SPEND];
+/** Programs send these without a person doing anything: polls of the decision log, and the tokens that an API key reserves and uses. */
+const AUTOMATIC: readonly number[] = [GOVERNANCE_QUERY, KEY_RESERVE, KEY_SPEND];
 
 interface Exchange {
   /** A ledger document is described later, because the entry that it refers to may be submitted after it. */

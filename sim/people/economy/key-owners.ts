@@ -1,13 +1,19 @@
-import { KEY_SPEND, KEY_SUBMIT, KEY_SUBMITTED } from '../../../core/economy/api-keys/api-keys.ts';
+import {
+  KEY_RESERVE,
+  KEY_SPEND,
+  KEY_SUBMIT,
+  KEY_SUBMITTED,
+} from '../../../core/economy/api-keys/api-keys.ts';
 import { idOfGrant, revocationHash, type Grant } from '../../../core/economy/api-keys/documents.ts';
 import { keyStatusOf, type KeyStatus } from '../../../core/economy/api-keys/key-status.ts';
+import { judgeReservation } from '../../../core/economy/api-keys/reservations.ts';
 import { savedShape } from '../../../core/economy/api-keys/state.ts';
 import type { StoredHostSet } from '../../../core/schema/host-sets.ts';
 import { readDocument } from '../../../core/kernel/document-codec.ts';
 import type { Envelope } from '../../../core/kernel/envelope.ts';
 import type { BodyFor, Kind } from '../../../core/kernel/payload.ts';
 import type { Peer } from '../../../core/kernel/peers.ts';
-import { SECOND_US } from '../../../core/kernel/time.ts';
+import { SECOND_US, type Now } from '../../../core/kernel/time.ts';
 import { genesisHash } from '../../../core/trust/genesis.ts';
 import { readClock, WALL_EPOCH_US } from '../../base/clocks.ts';
 import type { Machine } from '../../world/machine.ts';
@@ -18,15 +24,27 @@ import { NUMBER_OFFSETS } from '../base/request-numbers.ts';
 const DAY_US = 24 * 3_600 * 1_000_000;
 /** Number of attempts at one gateway before an owner tries the next gateway. */
 const TRIES_PER_GATEWAY = 4;
-const TOKENS_PER_USE = 100;
+export const TOKENS_PER_USE = 100;
 /** A key is used once per second, at each gateway in turn, this many times. */
 const USES = 12;
+/** Every third use of a key with a quota is a burst, with this many requests at each gateway. */
+const BURST = 3;
+/** A request gives up if its gateway has not decided on its reservation within this time. */
+const PATIENCE_US = 4 * SECOND_US;
 /** An owner's keys take these limits in turn: none, a quota that the uses reach, and a short lifetime with a larger quota. */
 const LIMITS = [
   { quotaTokens: null, lastsUs: DAY_US },
   { quotaTokens: (USES / 2) * TOKENS_PER_USE, lastsUs: DAY_US },
   { quotaTokens: 2 * USES * TOKENS_PER_USE, lastsUs: 10_000_000 },
 ];
+
+/** A request whose gateway has been asked to reserve its tokens. */
+interface Reservation {
+  readonly gateway: Machine;
+  readonly n: number;
+  readonly sinceUs: number;
+  isServed: boolean;
+}
 
 export interface OwnedKey {
   readonly id: string;
@@ -44,6 +62,9 @@ export interface OwnedKey {
   unverifiedAt: readonly Machine[];
   tries: number;
   uses: number;
+  reservations: Reservation[];
+  /** The tokens of the requests that gateways have admitted under the key's quota. */
+  servedTokens: number;
   /** The time of the next submission or use. */
   dueUs: number;
 }
@@ -55,6 +76,7 @@ export class KeyOwners {
   /** The members' submissions that await a reply, by request number. */
   private readonly listeners = new Map<number, Listener>();
   private lastN = NUMBER_OFFSETS.apiKeys;
+  private lastReservation = 0;
 
   constructor(world: World) {
     this.world = world;
@@ -99,6 +121,8 @@ export class KeyOwners {
       unverifiedAt: [],
       tries,
       uses: 0,
+      reservations: [],
+      servedTokens: 0,
       dueUs: nowUs,
     });
   }
@@ -124,18 +148,14 @@ export class KeyOwners {
   submit(cluster: number): boolean {
     const { identities, nowUs } = this.world;
     const gateways = this.gatewaysOf(cluster);
-    const open = this.keys.filter((key) => key.cluster === cluster && (!key.isSettled || key.uses < USES));
+    const open = this.keys.filter(
+      (key) => key.cluster === cluster && (!key.isSettled || key.uses < USES || key.reservations.length > 0),
+    );
     for (const key of open.filter(({ dueUs }) => dueUs <= nowUs)) {
       const { id, grant, isRevoking } = key;
       key.dueUs = nowUs + SECOND_US;
-      if (key.uses < USES)
-        this.send(
-          grant.owner,
-          gateways[key.uses++ % gateways.length],
-          KEY_SPEND,
-          { id, tokens: TOKENS_PER_USE },
-          null,
-        );
+      key.reservations = key.reservations.filter((reservation) => !this.finish(key, reservation));
+      if (key.uses < USES) this.use(key, gateways);
       if (key.isSettled) continue;
       const gateway = gateways[Math.floor(key.tries++ / TRIES_PER_GATEWAY) % gateways.length];
       const revocation = isRevoking ? identities.mint(grant.owner, revocationHash(identities, id)) : null;
@@ -147,6 +167,37 @@ export class KeyOwners {
       });
     }
     return open.length > 0;
+  }
+
+  private use(key: OwnedKey, gateways: readonly Machine[]): void {
+    const { id, grant } = key;
+    const next = gateways[key.uses++ % gateways.length];
+    if (grant.quotaTokens === null)
+      return this.send(grant.owner, next, KEY_SPEND, { id, tokens: TOKENS_PER_USE }, null);
+    const targets = key.uses % 3 === 0 ? Array.from({ length: BURST }, () => gateways).flat() : [next];
+    for (const gateway of targets) {
+      const n = ++this.lastReservation;
+      key.reservations.push({ gateway, n, sinceUs: this.world.nowUs, isServed: false });
+      this.send(grant.owner, gateway, KEY_RESERVE, { id, n, tokens: TOKENS_PER_USE }, null);
+    }
+  }
+
+  /** Serves or drops a request, as a live gateway does once its reservation is decided. Returns true once that has ended. */
+  private finish(key: OwnedKey, reservation: Reservation): boolean {
+    const { gateway, n, sinceUs, isServed } = reservation;
+    const { id, grant } = key;
+    const verdict =
+      gateway.isUp && !isServed ? judgeReservation(gateway.node, this.nowAt(gateway), n) : 'refused';
+    if (verdict === 'pending' && this.world.nowUs < sinceUs + PATIENCE_US) return false;
+    if (verdict === 'granted' && this.statusAt(gateway, id) === 'active') {
+      key.servedTokens += TOKENS_PER_USE;
+      this.send(grant.owner, gateway, KEY_SPEND, { id, tokens: TOKENS_PER_USE }, null);
+      // The reservation ends a second later, because a simulated link could let that message overtake the count.
+      reservation.isServed = true;
+      return false;
+    }
+    this.send(grant.owner, gateway, KEY_RESERVE, { id, n, tokens: 0 }, null);
+    return true;
   }
 
   private send<K extends Kind>(
@@ -185,10 +236,14 @@ export class KeyOwners {
   }
 
   /** Makes the check that a live gateway makes for each request with this key. */
-  statusAt({ node, clock }: Machine, id: string): KeyStatus {
+  statusAt(gateway: Machine, id: string): KeyStatus {
+    return keyStatusOf(gateway.node, this.nowAt(gateway), id);
+  }
+
+  private nowAt({ clock }: Machine): Now {
     const now = { monoUs: 0, wallUs: 0 };
     readClock(clock, this.world.nowUs, now);
-    return keyStatusOf(node, now, id);
+    return now;
   }
 
   isRevokedOnDisk({ disk, node }: Machine, id: string): boolean {

@@ -129,6 +129,7 @@ const IDLE = [
   'protocol-agreed',
   'demotion-honoured',
   'api-key-revocation',
+  'api-key-quota',
   'voucher-single-use',
   'audits-honoured',
   'boards-signed',

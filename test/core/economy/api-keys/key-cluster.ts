@@ -1,7 +1,14 @@
 import { DOCUMENTS } from '../../../../core/documents/documents.ts';
-import { KEY_SPEND, KEY_SUBMIT, type KeySubmitted } from '../../../../core/economy/api-keys/api-keys.ts';
+import {
+  KEY_RESERVE,
+  KEY_SPEND,
+  KEY_SUBMIT,
+  type KeySubmitted,
+} from '../../../../core/economy/api-keys/api-keys.ts';
 import { idOfGrant, revocationHash, type Grant } from '../../../../core/economy/api-keys/documents.ts';
 import { keyStatusOf } from '../../../../core/economy/api-keys/key-status.ts';
+import { KEYS_REFRESH } from '../../../../core/economy/api-keys/replication.ts';
+import { judgeReservation } from '../../../../core/economy/api-keys/reservations.ts';
 import { outlivesBackup } from '../../../../core/schema/disk-records.ts';
 import { genesisHash } from '../../../../core/trust/genesis.ts';
 import { envelopeOf, Rig, SECOND_US } from '../../../support/rig.ts';
@@ -71,6 +78,19 @@ export class KeyCluster extends Rig {
 
   spend(at: string, grant: Grant, tokens: number, from = OWNER): void {
     this.tell(at, KEY_SPEND, { id: idOfGrant(this.cast, grant), tokens }, from);
+  }
+
+  /** Starts reservation `n`, or ends it if `tokens` is 0. */
+  reserve(at: string, grant: Grant, n: number, tokens: number, from = OWNER): void {
+    this.tell(at, KEY_RESERVE, { id: idOfGrant(this.cast, grant), n, tokens }, from);
+  }
+
+  verdictAt(name: string, n: number) {
+    return judgeReservation(this.node(name), this.nowOf(this.station(name)), n);
+  }
+
+  refresh(at: string): void {
+    this.tell(at, KEYS_REFRESH, {}, at);
   }
 
   statusAt(name: string, grant: Grant) {

@@ -45,8 +45,7 @@ describe('API keys in a live cluster', function () {
     expect(code, output).to.equal(0);
     const token = /^wsk_\w+/.exec(output)![0];
     tokens.push(token);
-    for (const url of [one, two])
-      expect(await until(() => isRefused(token, url, 200), 10_000)).to.equal(true);
+    for (const url of [one, two]) expect(await isRefused(token, url, 200), 'works at once').to.equal(true);
     return token;
   }
 
@@ -128,6 +127,35 @@ describe('API keys in a live cluster', function () {
     expect(await until(() => isRefused(brief, one, 401), 10_000)).to.equal(true);
   });
 
+  it('exceeds a quota by less than one request in a burst through two gateways', async () => {
+    const token = await create('burst --quota 100');
+    const replies = await Promise.all(
+      Array.from({ length: 40 }, (_, i) => askWith(token, i % 2 === 0 ? one : two)),
+    );
+    const served = replies.filter(({ status }) => status === 200).map(({ body }) => body['tokens']);
+    const each = served[0].context + served[0].generated;
+    expect(served).to.have.length(Math.ceil(100 / each));
+    const refusals = replies.filter(({ status }) => status !== 200).map(({ body }) => body['code']);
+    expect(new Set(refusals)).to.deep.equal(new Set(['INSUFFICIENT_QUOTA']));
+  });
+
+  it('accepts a key at a gateway that was down when the key was created', async () => {
+    await federation.kill('france/two');
+    const token = /^wsk_\w+/.exec((await key('create missed')).output)![0];
+    await federation.restart('france/two');
+    const { status } = await fetch(`${two}/openai/v1/models`, {
+      headers: { authorization: `Bearer ${token}` },
+    });
+    expect(status).to.be.oneOf([200, 503]);
+    expect(await until(() => isRefused(token, two, 200), 20_000)).to.equal(true);
+  });
+
+  it('rejects many unknown keys at once', async () => {
+    const unknown = (i: number) => `wsk_${String(i).padStart(64, '0')}_${'0'.repeat(64)}`;
+    const results = await Promise.all(Array.from({ length: 200 }, (_, i) => isRefused(unknown(i), two, 401)));
+    expect(results).not.to.include(false);
+  });
+
   it('allows nothing but inference, and only with the whole secret', async () => {
     const token = await create('narrow');
     const routes = [`GET /v1/pods/${ann.id}/1/contents`, 'POST /v1/agents', 'POST /v1/keys', 'GET /v1/keys'];
@@ -192,6 +220,8 @@ describe('API keys in a live cluster', function () {
     const { code, output } = await key('create unissued');
     expect(code).not.to.equal(0);
     expect(output).to.include('no key was issued').and.not.include('wsk_').and.not.include('revoke it');
+    const unknown = `wsk_${'0'.repeat(64)}_${'0'.repeat(64)}`;
+    expect(await isRefused(unknown, one, 503), 'without a majority, no key is called invalid').to.equal(true);
     for (const name of others) await federation.restart(name);
     expect(await listed('unissued')).to.include({ status: 'revoked' });
   });

@@ -53,6 +53,35 @@ describe('api-key-revocation', () => {
   });
 });
 
+describe('api-key-quota', () => {
+  /** The owner's second key has a quota of 600 tokens. `tamper` corrupts each gateway's state every second. */
+  function runBursts(tamper: (keys: ApiKeys) => void) {
+    const base = tinyScenario();
+    const simulation = new Simulation({
+      ...base,
+      clusters: base.clusters.slice(0, 1),
+      nodes: gateways,
+      peerings: [],
+      workloads: [],
+      faults: [],
+      orders: [8e6, 9e6].map((atUs) => ({ kind: 'createApiKey', atUs, clusters: ['france'] })),
+      expectations: { okAtLeastPpm: 0, sometimes: [], never: [] },
+    });
+    while (!simulation.isDone) {
+      for (const keys of simulation.world.machines.map(({ node }) => apiKeysIn(node))) if (keys) tamper(keys);
+      simulation.advance();
+    }
+    const { servedTokens } = simulation.world.orders.keyOwners.keys[1]!;
+    return { servedTokens, reasons: simulation.verdict().reasons.join('\n') };
+  }
+
+  it('detects gateways that ignore running requests', () => {
+    expect(runBursts(() => {})).to.deep.equal({ servedTokens: 600, reasons: '' });
+    const blind = runBursts(({ reservations }) => (reservations.values = () => new Map().values()));
+    expect(blind.reasons).to.match(/api-key-quota: .* was served \d+ tokens with a quota of 600/);
+  });
+});
+
 describe('api-key-limits', () => {
   it('counts the copy on a host that the gateway suspects', () => {
     const { world } = run(() => {});
