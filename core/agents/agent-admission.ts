@@ -15,6 +15,7 @@ export interface PlanError {
 import { WALL_SKEW_BOUND_US } from '../schema/request-spec.ts';
 import { type Plan } from '../schema/agent-plan.ts';
 import { findPlanError, podsOfStep } from '../consent/agent-proposal.ts';
+import { stallReasonOf } from '../base/device-calls.ts';
 import { hostOf } from './agent-state.ts';
 import { findPodsError } from '../consent/request-validation.ts';
 import { because, type Reason } from '../wording/reason.ts';
@@ -40,6 +41,8 @@ export function findAdmissionError(node: Node, now: Now, asked: Plan, owner: Pee
   const absent = plan.steps.find(({ model }) => findVersion(node, model, now) === null);
   if (absent !== undefined)
     return { code: outcomes.NO_CAPABLE_NODE, detail: because('agent-model-missing', absent.model) };
+  const stall = stallReasonOf(node, now, 'agents');
+  if (stall !== null) return { code: outcomes.NOT_READY, detail: stall };
   if (hostOf(node).agents.size >= parameters.maxAgents)
     return {
       code: outcomes.OVERLOADED,

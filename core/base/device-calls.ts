@@ -1,8 +1,10 @@
 import { check } from '../kernel/check.ts';
 import type { Envelope } from '../kernel/envelope.ts';
 import { DISK, KEYS } from '../kernel/peers.ts';
+import { SECOND_US, type Now } from '../kernel/time.ts';
 import type { DiskWrite } from '../schema/disk-records.ts';
 import { SIGN, STORE } from '../schema/kinds.ts';
+import { because, type Reason } from '../wording/reason.ts';
 import type { Node, Step } from './node.ts';
 import { send } from './send.ts';
 
@@ -19,7 +21,29 @@ export type DeviceCaller =
 
 /** Asks the disk to apply the writes atomically. Returns the sequence number of the call. */
 export function store(step: Step, asker: DeviceCaller, writes: readonly DiskWrite[]): number {
-  return recordDeviceCaller(step.node, asker, send(step, STORE, DISK, { writes }));
+  const n = send(step, STORE, DISK, { writes });
+  (step.node.storingSinceUs ??= new Map()).set(n, step.now.monoUs);
+  return recordDeviceCaller(step.node, asker, n);
+}
+
+/** Returns true if a write has been unanswered for `limitUs`. With `caller`, only that subsystem's writes count. */
+export function isDiskStalled(node: Node, now: Now, limitUs: number, caller?: DeviceCaller): boolean {
+  for (const [n, sinceUs] of node.storingSinceUs ?? []) {
+    if (now.monoUs - sinceUs < limitUs) return false;
+    if (caller === undefined || node.askers!.get(n) === caller) return true;
+  }
+  return false;
+}
+
+/** Below this delay of an answer, waiting is better than a refusal, because there may be no other node. */
+const RECORD_WAIT_US = 5 * SECOND_US;
+
+/**
+ * Returns why new requests must go to another node until the disk responds (R3-9), or null. It is for roles that hold an
+ * answer until `caller` has stored its record: a bill at a gateway or bridge, or an agent's checkpoint.
+ */
+export function stallReasonOf(node: Node, now: Now, caller: DeviceCaller): Reason | null {
+  return isDiskStalled(node, now, RECORD_WAIT_US, caller) ? because('disk-stalled') : null;
 }
 
 /** Asks the KEYS device to sign a hash with the node's key. Returns the sequence number of the call. */
@@ -41,5 +65,7 @@ export function takeDeviceCaller(node: Node, { n, originBoot }: Envelope): Devic
   node.askers!.delete(n);
   // An empty map would cost each of a million idle nodes 200 bytes.
   if (node.askers!.size === 0) node.askers = null;
+  node.storingSinceUs?.delete(n);
+  if (node.storingSinceUs?.size === 0) node.storingSinceUs = null;
   return asker;
 }

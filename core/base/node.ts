@@ -28,6 +28,8 @@ export interface Node {
   readonly random: RandomState;
   readonly presence: Presence;
   refusals: number[];
+  /** The send time of each unanswered disk write, by sequence number, oldest first; null if there is none. */
+  storingSinceUs: Map<number, number> | null;
   /** Maps each pending device call to the subsystem that made it; null if none is pending. Derived state. */
   askers: Map<number, DeviceCaller> | null;
 }

@@ -23,7 +23,7 @@ import { featuresShape, NO_FEATURES } from './feature-states.ts';
 import { HOOKS } from './hooks.ts';
 import { cloneValue, diffValues, foldValue, type Rank } from '../kernel/snapshot.ts';
 import { MAX_KNOWN_MEMBERS } from '../schema/disk-records.ts';
-import { integer, list, optional, record, text, upTo, word, type Of } from '../kernel/shape.ts';
+import { integer, list, optional, record, table, text, upTo, word, type Of } from '../kernel/shape.ts';
 import { NO_REFUSALS, REFUSALS } from '../base/refusals.ts';
 import type { StepContext } from '../kernel/step.ts';
 
@@ -54,6 +54,7 @@ export const nodeStateShape = record({
   presence: presenceShape,
   /** The counts of rejected input since boot, indexed like REFUSALS. */
   refusals: list(integer, REFUSALS.length),
+  storingSinceUs: optional(table(integer, integer)),
   /** Created on first use. */
   affiliation: optional(affiliationShape),
   /** Null until the node is ready, and always null with the heartbeat detector. */
@@ -126,6 +127,7 @@ export function createNode(self: Peer, config: NodeConfig, pure: Pure): Node {
     features: NO_FEATURES,
     hooks: HOOKS,
     askers: null,
+    storingSinceUs: null,
     archive: EMPTY_ARCHIVE,
   };
 }

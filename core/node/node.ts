@@ -61,6 +61,7 @@ export function boot(node: Node, now: Now, { bootCount, seedWords }: Boot, out: 
   node.affiliation = null;
   node.refusals = NO_REFUSALS;
   node.askers = null;
+  node.storingSinceUs = null;
   node.gateway = hasType(manifest, 'gateway') ? gateways.createGateway() : null;
   node.index = hasType(manifest, 'index') ? indexes.createIndexNode() : null;
   node.compute = hasType(manifest, 'compute') ? computes.NO_WORK : null;

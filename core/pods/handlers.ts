@@ -2,10 +2,10 @@
 import type { Handler, RoleHandler } from '../base/message.ts';
 import { Envelope } from '../kernel/envelope.ts';
 import * as kinds from '../schema/kinds.ts';
-import { NOT_READY, OVERLOADED } from '../schema/outcomes.ts';
+import { NOT_READY, OVERLOADED, UNKNOWN_OUTCOME } from '../schema/outcomes.ts';
 import { because } from '../wording/reason.ts';
 import { classOfOperation, findSlot } from './base/capacity.ts';
-import { podError, refuse } from './base/errors.ts';
+import { hasStalledDisk, podError, refuse } from './base/errors.ts';
 import type { PodHost } from './base/state.ts';
 import { onPodRequest } from './client/client.ts';
 import { onPodAnswer } from './client/replies.ts';
@@ -14,7 +14,7 @@ import { QUARANTINED, watchClock } from './metadata/absence.ts';
 import { isPeerHost } from './metadata/lease.ts';
 import { watchOwnRemoval } from './metadata/removals.ts';
 import type { Node, Step } from './node.ts';
-import { displaceOperation } from './operations/operations.ts';
+import { changesPod, displaceOperation } from './operations/operations.ts';
 
 type HostHandler<E> = RoleHandler<Step, PodHost, E>;
 type PodRequest = Envelope<kinds.PodRequestKind>;
@@ -56,13 +56,27 @@ export function whenServing<E extends Envelope>(
   };
 }
 
+const STALLED = because('disk-stalled');
+
+/** Refuses a request while the disk is stalled, so that the gateway asks the next host (R3-9). */
+export function unlessStalled<E extends Envelope>(handle: HostHandler<E>): HostHandler<E> {
+  return (step, pods, envelope) => {
+    const open = pods.works.get(envelope.origin, envelope.originBoot, envelope.n);
+    // An open request that is past its own write does not need the disk any more.
+    const needsDisk = open === undefined || pods.entries.get(open.pod)!.storing !== 0;
+    if (!needsDisk || !hasStalledDisk(step.node, step.now)) return handle(step, pods, envelope);
+    const mayBeApplied = open !== undefined && changesPod(open);
+    refuse(step, envelope, podError(mayBeApplied ? UNKNOWN_OUTCOME : NOT_READY, STALLED));
+  };
+}
+
 /** Handles a user's request: the pod client forwards it, and the pod host runs it as an operation. */
 export function asOperation<E extends PodRequest>(
   start: HostHandler<E>,
   options?: { isAllowedInQuarantine: boolean },
 ): Handler<Step, E> {
   const onHost: HostHandler<E> = (step, pods, envelope) => startOperation(step, pods, envelope, start);
-  return atClientOrHost(forwardRequest, whenServing(onHost, options));
+  return atClientOrHost(forwardRequest, whenServing(unlessStalled(onHost), options));
 }
 
 /** Passes a reply to the pod client. Returns false if no request is waiting for it. */

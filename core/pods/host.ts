@@ -31,6 +31,7 @@ import {
   metadataKey,
   savedCountersKey,
   podKey,
+  UNABLE,
 } from '../schema/pod-records.ts';
 import { DELETING } from './base/request-state.ts';
 import {
@@ -53,6 +54,7 @@ import { contentsFingerprintOf, fingerprintOf } from './base/checksums.ts';
 import { countSpace } from './base/space.ts';
 import { restoreStaged } from './base/staging.ts';
 import { proceedPulls } from './replication/pulls.ts';
+import { answerOffer } from './replication/replies.ts';
 import { nextScrubUs, onScrubAlarm, startScrub } from './replication/verification.ts';
 import { stagedKey } from '../schema/pod-chunks.ts';
 import { send } from '../base/send.ts';
@@ -205,6 +207,9 @@ export function onPodStored(step: Step, n: number, condition: number): void {
   }
   const entry = pods.entries.get(pods.index.takeStored(n) ?? '');
   if (entry === undefined) return;
+  const pull = pods.pulls.get(entry.pod);
+  if (!isWritten && pull !== undefined)
+    answerOffer(step, { source: pull.source, pod: entry.pod, revision: pull.replica.revision }, UNABLE);
   for (const task of onEntryStored(step, pods, entry, isWritten)) runTask(step, pods, entry, task, condition);
   if (isWritten && entry.metadata.deletion !== null) finishDeletions(step, pods, entry);
   proceedPulls(step, pods);
@@ -232,21 +237,24 @@ function runTask(step: Step, pods: PodHost, entry: PodEntry, task: Task, conditi
     else refuseOperation(step, pods, operation, diskError(condition));
     return;
   }
-  // After a failed write, send nothing. The other host will retry.
-  if (condition !== DISK_FINE) return;
+  const isWritten = condition === DISK_FINE;
   if (task.what === ACK_REPLICA) {
-    if (entry.copy === null || entry.metadata.deletion !== null) return;
+    if (isWritten && (entry.copy === null || entry.metadata.deletion !== null)) return;
     const { pod, keys } = entry;
     const body = {
       pod,
       revision: task.revision,
-      keeping: KEPT,
+      keeping: isWritten ? KEPT : UNABLE,
       keys: [...keys],
       metadata: null,
       isVerified: null,
     };
     sendTaskReply(step, task, kinds.POD_KEPT, body);
-  } else if (entry.storedMetadataSeq < entry.metadataSeq) {
+    return;
+  }
+  // The other host resends metadata that was not confirmed.
+  if (!isWritten) return;
+  if (entry.storedMetadataSeq < entry.metadataSeq) {
     // A confirmation covers all metadata known here, so newer metadata must be on disk first.
     if (queueTask(entry, task)) save(step, entry);
   } else if (entry.metadata.deletion !== null && !isClean(pods, entry)) {

@@ -10,7 +10,15 @@ import { onPodKey, onPodKeyCopy } from './access/keys.ts';
 import { checkRunningUse } from './access/reads.ts';
 import type { PodHost } from './base/state.ts';
 import { onPodClientLeased } from './client/client.ts';
-import { asOperation, atClientOrHost, atHost, fromPeerHost, onClientReply, whenServing } from './handlers.ts';
+import {
+  asOperation,
+  atClientOrHost,
+  atHost,
+  fromPeerHost,
+  onClientReply,
+  unlessStalled,
+  whenServing,
+} from './handlers.ts';
 import { advanceMajority, onPodMetadata } from './host.ts';
 import { onPodOverride, watchClock } from './metadata/absence.ts';
 import { acceptReport, addKnownHosts, isPeerHost, onLease, onLeased } from './metadata/lease.ts';
@@ -153,7 +161,7 @@ export const POD_MESSAGES: readonly Message<Step>[] = [
     costUs: CHECK_US + 3 * POLICY_US,
     sentBy: 'members',
     isPersonal: true,
-    on: atHost(whenServing(onPodKey)),
+    on: atHost(whenServing(unlessStalled(onPodKey))),
   },
   {
     kind: kinds.POD_KEY_GIVEN,
@@ -323,7 +331,8 @@ function onHostLeased(step: Step, pods: PodHost, envelope: Envelope<typeof kinds
 function onReplicaStored(step: Step, pods: PodHost, envelope: Envelope<typeof kinds.POD_KEPT>): void {
   const entry = onPodKept(step, pods, envelope);
   if (entry === null) return;
-  onSurplusAck(step, pods, entry, envelope.body.isVerified === true);
+  const { keeping, isVerified } = envelope.body;
+  if (keeping === bodies.KEPT) onSurplusAck(step, pods, entry, isVerified === true);
   onReplicaAck(step, pods, entry);
 }
 

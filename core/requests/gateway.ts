@@ -6,6 +6,7 @@ import type { Node, Step } from './node.ts';
 import { countRefusal, REFUSAL_FORGED } from '../base/refusals.ts';
 import { optional, record, type Of } from '../kernel/shape.ts';
 import { noteRequest, reply } from '../base/send.ts';
+import { stallReasonOf } from '../base/device-calls.ts';
 import { drainReasonOf } from '../membership/affiliation.ts';
 import {
   CONSENT_REQUIRED,
@@ -260,8 +261,8 @@ function findError(
   }
   const { origin, originBoot, n } = envelope;
   if (gateway.searcher.searches.holds(origin, originBoot, n)) return null;
-  const draining = drainReasonOf(node);
-  if (draining !== null) return refusal(NOT_READY, draining, []);
+  const unready = drainReasonOf(node) ?? stallReasonOf(node, now, 'features');
+  if (unready !== null) return refusal(NOT_READY, unready, []);
   if (memoryOf(node, spec.model) === null)
     return refusal(UNKNOWN_MODEL, because('unknown-model', spec.model), []);
   const limitUs = deadlineLimitUs(spec, node.config.parameters);

@@ -313,8 +313,8 @@ export function onRefused(
   const isOfUpstream =
     code === NO_ELIGIBLE_NODE && rejected.some(({ reason }) => reason === REJECTED_UPSTREAM);
   search.isRedirected = code === OVERLOADED || isOfUpstream;
-  // A node that is draining refuses every request, which would use up the retry budget although nothing has failed.
-  if (codeOf(detail) === 'leaving' || codeOf(detail) === 'shutting-down') search.isRedirected = true;
+  // A draining or stalled node refuses every request, which would use up the retry budget although nothing has failed.
+  if (['leaving', 'shutting-down', 'disk-stalled'].includes(codeOf(detail) ?? '')) search.isRedirected = true;
   const own = {
     peer: envelope.from,
     cluster: clusterOf(node, envelope.from),

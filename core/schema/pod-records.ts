@@ -146,6 +146,8 @@ export type PodOverride = Readonly<Of<typeof podOverrideBody>>;
 /** A reply has at most `FEW_METADATA` entries with a consent log. */
 export const MAX_METADATA_PER_REPLY = 64;
 export const FEW_METADATA = 8;
+/** The space that a host offers for pods, in total and for each. */
+export const hostStorageShape = record({ availableBytes: integer, maxPodBytes: integer });
 export const leasedBody = record({
   boot: integer,
   seen: integer,
@@ -170,7 +172,10 @@ export const leasedBody = record({
   majority: trailingField(hostReportShape),
   /** After a salvage, the time up to which consents and API keys are void. */
   voidedWallUs: trailingField(integer),
+  storage: trailingField(hostStorageShape),
 });
+/** The hosts that have told the gateway that they cannot take a write, so that none of them is its primary (R3-9). */
+const skipped = trailingField(list(peer, MAX_KNOWN_HOSTS));
 const podWriteFields = record({
   policy: podPolicyShape,
   content: ref,
@@ -183,6 +188,7 @@ const podWriteFields = record({
   chunk: trailingField(uploadedChunkShape),
   /** Set if the version has details, or chunks that were uploaded before. */
   file: trailingField(writtenFileShape),
+  skipped,
 });
 export const podWriteBody: Shape<PodWrite> = podWriteFields;
 /** The `plan` value with which an owner also reads the overwritten versions that a legal hold keeps. */
@@ -276,13 +282,15 @@ const podFoundFields = record({
 });
 export const podFoundBody: Shape<PodFound> = podFoundFields;
 /** A gateway's request for a pod key to encrypt a write. It is checked like a write, and needs the owner's consent. */
-export const podKeyBody = record({
+const podKeyFields = record({
   policy: podPolicyShape,
   opening: optional(consentShape),
   agreement: agreementKey,
   region: name,
   ...time,
+  skipped,
 });
+export const podKeyBody: Shape<PodKeyWanted> = podKeyFields;
 export const podKeyGivenBody = record({ pod: podId, key: wrappedKeyShape });
 export const podKeyCopyBody = record({ policy: podPolicyShape, key: wrappedKeyShape, byWallUs: integer });
 export const podDeletedBody = record({
@@ -336,6 +344,7 @@ export const REPLICA_REPLIES = [
   'records-wanted',
   'pulling',
   'verifying',
+  'unable',
 ] as const;
 export const KEPT = 0;
 export const NOT_KEPT = 1;
@@ -345,6 +354,8 @@ export const RECORDS_WANTED = 3;
 /** The receiver is making progress with its pulls, or with its verifications, and will reply again. */
 export const PULLING = 4;
 export const VERIFYING = 5;
+/** The receiver has no room or its disk fails, so a write does not wait for it (R3-9). */
+export const UNABLE = 6;
 const podKeptFields = record({
   pod: podId,
   revision: integer,
@@ -376,7 +387,7 @@ export const podMetadataAckBody = record({
 });
 export type Lease = Readonly<Of<typeof leaseBody>>;
 export type Leased = Readonly<Of<typeof leasedBody>>;
-export type PodWrite = WithOptional<Of<typeof podWriteFields>, 'chunk' | 'file'>;
+export type PodWrite = WithOptional<Of<typeof podWriteFields>, 'chunk' | 'file' | 'skipped'>;
 export type PodConsent = Readonly<Of<typeof podConsentBody>>;
 export type PodConsented = Readonly<Of<typeof podConsentedBody>>;
 export type PodRead = WithOptional<Of<typeof podReadFields>, 'isResultEncrypted' | 'options'>;
@@ -390,7 +401,7 @@ export type PodCopied = WithOptional<Of<typeof podCopyFields>, 'listing' | 'want
 export type PodOffer = WithOptional<Of<typeof podOfferFields>, 'wantsVerified'>;
 export type PodKept = WithOptional<Of<typeof podKeptFields>, 'isVerified'>;
 export type PodMetadataUpdate = Readonly<Of<typeof podMetadataBody>>;
-export type PodKeyWanted = Readonly<Of<typeof podKeyBody>>;
+export type PodKeyWanted = WithOptional<Of<typeof podKeyFields>, 'skipped'>;
 export type PodKeyGiven = Readonly<Of<typeof podKeyGivenBody>>;
 export type PodKeyCopied = Readonly<Of<typeof podKeyCopyBody>>;
 export type PodMetadataAck = Readonly<Of<typeof podMetadataAckBody>>;

@@ -406,7 +406,7 @@ describe('§6.2 Consent to use pods', () => {
     expect(witnesses).to.have.length(2).and.to.include(giver);
   });
 
-  it('R6.2-4: reads resume as soon as the only other holder has disk space for the receipt', () => {
+  it('R3-9: a read does not wait for the only other holder while it has no disk space for the receipt', () => {
     const { rig, ann, ben } = stage(['eu/fr', 'eu/fr']);
     const consent = signConsent(rig.cast, ann.peer, 1, ben.peer);
     const read = () => ben.say(kinds.POD_READ, ben.reading(ann.peer, consent), 3 * SECOND_US)?.kind;
@@ -417,9 +417,10 @@ describe('§6.2 Consent to use pods', () => {
     rig.pump();
     rig.failsToStore = ({ from }) => (from === rig.peer('host-1') ? DISK_FULL : null);
     rig.advance(40 * SECOND_US);
-    expect(read()).not.to.equal(kinds.POD_FOUND);
+    expect(read()).to.equal(kinds.POD_FOUND);
     rig.failsToStore = () => null;
     expect(read()).to.equal(kinds.POD_FOUND);
+    expect(rig.station('host-1').disk.get(`pod/${ann.podId()}`)?.pod?.copy.receipts).to.have.length(2);
   });
 
   it('R6.2-4: consecutive reads wait only for their own receipts', () => {

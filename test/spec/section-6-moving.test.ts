@@ -3,7 +3,7 @@ import { DISK_FULL } from '../../core/schema/disk-conditions.ts';
 import * as kinds from '../../core/schema/kinds.ts';
 import type { Left } from '../../core/membership/affiliation-bodies.ts';
 import type { DataLocationPolicy } from '../../core/schema/location-policy.ts';
-import { MAX_KNOWN_HOSTS, type PodDeleted, type PodWritten } from '../../core/schema/pod-records.ts';
+import { MAX_KNOWN_HOSTS, UNABLE, type PodDeleted, type PodWritten } from '../../core/schema/pod-records.ts';
 import type { Vector } from '../../core/schema/pod-version.ts';
 import { UNKNOWN_OUTCOME } from '../../core/schema/outcomes.ts';
 import { contentOf, holdersOf, podCluster, PodOwner, signPolicy } from '../support/pods.ts';
@@ -144,7 +144,10 @@ describe('pod migration', () => {
     const { primary, vector } = ann.write(home, 'letter')?.body as PodWritten;
     const full = holders.find((name) => rig.peer(name) !== primary)!;
     rig.failsToStore = ({ from }) => (from === rig.peer(full) ? DISK_FULL : null);
+    // A refusal that arrives before the write is acknowledged would bring in a substitute at once (R3-9).
+    rig.drops = ({ kind, body }) => kind === kinds.POD_KEPT && body.keeping === UNABLE;
     ann.write(home, 'reply', vector);
+    rig.drops = () => false;
     const haveIt = (): string[] =>
       holdersOf(rig, ann.podId()).filter((name) =>
         JSON.stringify(rig.station(name).disk.get(`pod/${ann.podId()}`)).includes('"reply"'),

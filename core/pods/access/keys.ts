@@ -154,7 +154,7 @@ export function onPodKey(step: Step, pods: PodHost, envelope: Envelope<typeof PO
     return;
   }
 
-  const entry = openPod(step, pods, pod, wanted.policy);
+  const entry = openPod(step, pods, pod, wanted);
   if ('code' in entry) {
     refuse(step, envelope, entry);
     return;

@@ -10,7 +10,7 @@ import { podShareOf } from '../base/fair-share.ts';
 import { podLimitsOf } from '../metadata/pod-limits.ts';
 import { isFullyEncrypted } from './exports.ts';
 import { goneError, isDeletedOrExpired, learnMetadata, NO_CONSENT_LOG } from '../metadata/metadata.ts';
-import type { PodMetadata } from '../../schema/pod-records.ts';
+import type { PodMetadata, PodWrite } from '../../schema/pod-records.ts';
 import { placementRuleOf, type PodEntry, type PodHost } from '../base/state.ts';
 import { because } from '../../wording/reason.ts';
 
@@ -70,7 +70,12 @@ export function findNewPodError(
 }
 
 /** Merges a write's policy. Returns the pod's entry if this host is the primary, otherwise the error. */
-export function openPod(step: Step, pods: PodHost, pod: string, policy: PodPolicy): PodEntry | PodError {
+export function openPod(
+  step: Step,
+  pods: PodHost,
+  pod: string,
+  { policy, skipped }: Pick<PodWrite, 'policy' | 'skipped'>,
+): PodEntry | PodError {
   const { node, now } = step;
   const metadata = {
     pod,
@@ -84,5 +89,5 @@ export function openPod(step: Step, pods: PodHost, pod: string, policy: PodPolic
   if (entry === null) return capacityError(because('policy-not-accepted'));
   const rule = placementRuleOf(entry.metadata);
   if (rule === null || isDeletedOrExpired(entry, now)) return GONE;
-  return findPrimaryError(node, pods, now, pod, rule) ?? entry;
+  return findPrimaryError(node, pods, now, pod, rule, skipped ?? []) ?? entry;
 }

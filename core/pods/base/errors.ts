@@ -1,9 +1,11 @@
 import type { Now } from '../../kernel/time.ts';
 import { DISK_FULL } from '../../schema/disk-conditions.ts';
 import type { Envelope } from '../../kernel/envelope.ts';
+import type { Peer } from '../../kernel/peers.ts';
 import { REFUSED } from '../../schema/kinds.ts';
 import type { Node, Step } from '../node.ts';
 import { countRefusal, REFUSAL_UNADMITTED } from '../../base/refusals.ts';
+import { isDiskStalled } from '../../base/device-calls.ts';
 import { reply } from '../../base/send.ts';
 import { allowsStorage, isDurablePlace, type PlaceRule } from '../../schema/location-policy.ts';
 import {
@@ -42,6 +44,11 @@ export function diskError(condition: number): PodError {
     : podError(OVERLOADED, because('pod-disk-failed'));
 }
 
+/** Returns true if a write has waited for the disk for as long as a gateway waits for a host. */
+export function hasStalledDisk(node: Node, now: Now): boolean {
+  return isDiskStalled(node, now, node.config.parameters.podSilenceUs);
+}
+
 export const GONE = podError(NO_ELIGIBLE_NODE, because('pod-deleted'));
 
 export const RETRY_US = 500_000;
@@ -52,13 +59,14 @@ export function refuse(step: Step, envelope: Envelope, problem: PodError): void 
   reply(step, envelope, REFUSED, { code, retryAfterUs, detail, rejected: [] });
 }
 
-/** Returns null if this host is the pod's primary: the first eligible host that is not suspected. */
+/** Returns null if this host is the pod's primary: the first eligible host that is neither suspected nor skipped. */
 export function findPrimaryError(
   node: Node,
   pods: PodHost,
   now: Now,
   pod: string,
   rule: PlaceRule,
+  skipped: readonly Peer[] = [],
 ): PodError | null {
   const { region } = node.config.manifest;
   const own = ownPlace(node, now);
@@ -67,7 +75,9 @@ export function findPrimaryError(
   if (!isDurablePlace(rule, region)) return podError(NO_CAPABLE_NODE, because('primary-region'));
   if (!mayHold(rule, own) || !mayBePrimary(rule, own))
     return podError(NO_CAPABLE_NODE, because('primary-trust', own.level));
-  const places = eligibleHosts(node, pods.peerHosts, now, pod, rule);
+  const places = eligibleHosts(node, pods.peerHosts, now, pod, rule).filter(
+    ({ peer }) => peer === node.self || !skipped.includes(peer),
+  );
   const first = places.find(({ peer }) => isAlive(node, peer));
   check?.(
     'primaries-found',

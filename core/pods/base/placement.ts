@@ -150,6 +150,11 @@ export function isAlive(node: Node, host: Peer): boolean {
   return host === node.self || memberStateOf(node, host) === ALIVE;
 }
 
+/** Returns true if a host is alive, and has not reported that it is unable to store this revision of the pod (R3-9). */
+export function mayConfirm(node: Node, { others }: PodEntry, host: Peer, revision: number): boolean {
+  return isAlive(node, host) && (others.get(host)?.declined ?? 0) < Math.max(1, revision);
+}
+
 /** Returns true if the host replied within `podRepairAfterUs`. Indirect liveness is not enough to send it a replica. */
 export function isPresent(node: Node, peerHosts: PeerHosts, now: Now, host: Peer): boolean {
   if (host === node.self) return true;
@@ -186,14 +191,15 @@ export function holdersFor(node: Node, { peerHosts }: PodHost, entry: PodEntry, 
   return desiredHolders(node, peerHosts, now, entry.pod, rule, ({ peer }) => isIdle(node, entry, now, peer));
 }
 
-/** Returns the hosts to send a receipt to: the other holders, plus the next live host if none is alive (R6.2-4). */
+/** Returns the hosts to send a receipt to: the other holders, plus the next host if none can store it (R6.2-4). */
 export function receiptHoldersFor(node: Node, pods: PodHost, entry: PodEntry, now: Now): PlacementHost[] {
   const { peerHosts } = pods;
   const others = holdersFor(node, pods, entry, now).filter(({ peer }) => peer !== node.self);
   const rule = replicaRuleOf(entry);
-  if (rule === null || others.some(({ peer }) => isAlive(node, peer))) return others;
+  const isAble = ({ peer }: PlacementHost): boolean => mayConfirm(node, entry, peer, entry.revision);
+  if (rule === null || others.some(isAble)) return others;
   const next = eligibleHosts(node, peerHosts, now, entry.pod, rule).find(
-    ({ peer }) => peer !== node.self && isAlive(node, peer) && isPresent(node, peerHosts, now, peer),
+    (place) => place.peer !== node.self && isAble(place) && isPresent(node, peerHosts, now, place.peer),
   );
   return next === undefined ? others : [...others, next];
 }

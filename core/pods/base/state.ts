@@ -23,6 +23,7 @@ import { compilePolicy, type PlaceRule } from '../../schema/location-policy.ts';
 import { podId } from '../../schema/pod-terms.ts';
 import { MAX_SEEDS } from '../../schema/admission-documents.ts';
 import {
+  hostStorageShape,
   MAX_KNOWN_HOSTS,
   MAX_USE_COUNTERS,
   podCopyShape,
@@ -69,6 +70,8 @@ const replicaPeerShape = record({
   print: text(128),
   /** Replies to requests before this sequence number predate the other host's last reported change. */
   sinceN: integer,
+  /** The latest local revision that the other host was unable to store. */
+  declined: integer,
 });
 
 export function createReplicaPeer(): Of<typeof replicaPeerShape> {
@@ -81,6 +84,7 @@ export function createReplicaPeer(): Of<typeof replicaPeerShape> {
     verified: 0,
     print: '',
     sinceN: 0,
+    declined: 0,
   };
 }
 /** Far enough in the past to send immediately, even just after boot. */
@@ -167,6 +171,7 @@ const peerHostShape = record({
   /** The host's public key, used to wrap pod keys for it; '' if the host does not support encryption. */
   agreement: agreementKey,
   isLeaving: flag,
+  storage: optional(shared(hostStorageShape)),
   heardUs: integer,
   /** The host's boot count. `seen` is the last of its metadata sequence numbers that this node has received. */
   boot: integer,

@@ -15,6 +15,7 @@ import {
 } from './state.ts';
 import { podError, type PodError } from '../base/errors.ts';
 import { requestDecrypt, needsEncryption, nextVersion, withPlaintext } from './encryption.ts';
+import { findOutageError, isLackOfRoom, mayFindRoom, setDetour } from './skipping.ts';
 import { because, codeOf, type Reason } from '../../wording/reason.ts';
 import { check } from '../../kernel/check.ts';
 
@@ -58,14 +59,18 @@ export function askNext(step: Step, client: PodClient, request: PendingRequest):
   if (next === undefined || client.agreement === '') {
     // Record the error to return at the deadline.
     if (places.length === 0) recordError(request, explainNoHost(node, client.peerHosts, now, payload));
+    const outage = findOutageError(node, client, now, request);
+    if (outage !== null) recordError(request, outage);
     // If no host will have room before the deadline, refuse now.
-    if (request.retryAfterUs > request.dueUs - now.monoUs) request.dueUs = now.monoUs;
+    if (request.retryAfterUs > request.dueUs - now.monoUs && !mayFindRoom(request, places))
+      request.dueUs = now.monoUs;
     check?.(
       'pod-host-failover',
       client.agreement === '' || places.every(({ peer }) => request.tried.includes(peer)),
       'a round ends before every host was asked',
     );
     request.tried = [];
+    request.full = [];
     request.asked = NOBODY;
     const delayUs = Math.min(MAX_ROUND_US, Math.max(ROUND_US, request.tries * BACKOFF_US));
     client.pending.deadlines.set(request.key, Math.min(request.dueUs, now.monoUs + delayUs));
@@ -122,7 +127,10 @@ export function sendToHost<K extends kinds.PodRequestKind | typeof kinds.POD_KEY
     'a request waits for a host beyond the timeout',
   );
   const { asked, origin, originBoot, n, tries } = request;
-  out.send(kind, node.self, asked, origin, originBoot, n, tries, { ...body, timeLeftUs });
+  const isWrite = kind === kinds.POD_WRITE || kind === kinds.POD_KEY;
+  const skipped = request.skipped.length === 0 ? null : [...request.skipped];
+  const sent = isWrite ? { ...body, timeLeftUs, skipped } : { ...body, timeLeftUs };
+  out.send(kind, node.self, asked, origin, originBoot, n, tries, sent);
 }
 
 export function recordError(request: PendingRequest, { code, detail, retryAfterUs = 0 }: PodError): void {
@@ -159,6 +167,7 @@ export function finish<K extends Kind>(
   body: BodyFor<K>,
 ): void {
   const { origin, originBoot, n, attempt } = request;
+  if (kind === kinds.REFUSED && isLackOfRoom(request.detail)) setDetour(client, request, []);
   client.pending.delete(request);
   client.bodies.byKey.delete(request.key);
   client.found.byKey.delete(request.key);

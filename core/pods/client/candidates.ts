@@ -17,7 +17,7 @@ import {
 } from '../base/placement.ts';
 import { BULK_BYTES, isRemote, nearestFirst } from '../base/distance.ts';
 import { bytesOf, type PeerHosts } from '../base/state.ts';
-import type { PodRead } from '../../schema/pod-records.ts';
+import type { PodRead, PodWrite } from '../../schema/pod-records.ts';
 import { because } from '../../wording/reason.ts';
 
 /** Returns the hosts to try, in order. A write goes only to hosts that its policy allows (R6.1-3). */
@@ -36,10 +36,14 @@ export function candidatesFor(
     const nearest = nearestHolder(node, pod, ranked);
     return [nearest, ...ranked.filter((place) => place !== nearest)];
   }
-  if (kind !== POD_WRITE) return ranked;
-  const { homeRegion, policy } = body.policy.terms;
+  return kind === POD_WRITE ? primariesAmong(ranked, body) : ranked;
+}
+
+/** Returns the hosts that a write's policy allows to be its primary. */
+export function primariesAmong(places: readonly PlacementHost[], write: PodWrite): PlacementHost[] {
+  const { homeRegion, policy } = write.policy.terms;
   const rule = compilePolicy(homeRegion, policy);
-  return ranked.filter((place) => mayHold(rule, place) && mayBePrimary(rule, place));
+  return places.filter((place) => mayHold(rule, place) && mayBePrimary(rule, place));
 }
 
 /**

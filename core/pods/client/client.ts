@@ -25,6 +25,7 @@ import { findWriterError } from '../access/write-checks.ts';
 import { because } from '../../wording/reason.ts';
 import { askNext, finish, ROUND_US } from './attempts.ts';
 import { explainExpiry } from './progress.ts';
+import { followDetour } from './skipping.ts';
 
 /** A change to one of these may let a host serve a waiting request. */
 const HOST_STATUS = ['boot', 'region', 'trust', 'agreement', 'isLeaving', 'isQuarantined'] as const;
@@ -70,6 +71,8 @@ export function onPodRequest(step: Step, client: PodClient, envelope: Envelope<k
     pod: podOf(node, envelope),
     asked: NOBODY,
     tried: [],
+    skipped: [],
+    full: [],
     tries: 0,
     misses: 0,
     isDoubtful: false,
@@ -83,6 +86,7 @@ export function onPodRequest(step: Step, client: PodClient, envelope: Envelope<k
     retryAfterUs: 0,
   };
   client.bodies.byKey.set(request.key, body);
+  followDetour(client, request);
 
   if (!client.isAgreeing) {
     client.isAgreeing = true;

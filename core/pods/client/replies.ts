@@ -1,5 +1,5 @@
 /** Handles the replies of pod hosts and of the KEYS device to a pending request. */
-import { NOBODY } from '../../kernel/peers.ts';
+import { NOBODY, type Peer } from '../../kernel/peers.ts';
 import { expectBody } from '../../kernel/payload.ts';
 import { mark } from '../../kernel/marks.ts';
 import type { Envelope } from '../../kernel/envelope.ts';
@@ -28,6 +28,7 @@ import { because, codeOf } from '../../wording/reason.ts';
 import { check } from '../../kernel/check.ts';
 import { askNext, decryptNext, finish, recordError, sendToHost, skipHost } from './attempts.ts';
 import { explainExpiry } from './progress.ts';
+import { isLackOfRoom, isLargest, noteRefusal, setDetour } from './skipping.ts';
 
 /** Handles a pod host's reply. Returns false if no request is waiting for it. */
 export function onPodAnswer(step: Step, client: PodClient, envelope: Envelope): boolean {
@@ -56,6 +57,15 @@ export function onPodAnswer(step: Step, client: PodClient, envelope: Envelope): 
     else if (request.asked === from || request.asked === NOBODY) askNext(step, client, request);
     return true;
   }
+  if (kind === kinds.POD_UPLOADED) {
+    // A skipped host that stores a chunk has recovered.
+    const hasChunks = (host: Peer): boolean => host === from && body.chunks > 0;
+    setDetour(
+      client,
+      request,
+      request.skipped.filter((host) => !hasChunks(host)),
+    );
+  }
   if (kind !== kinds.REFUSED) {
     finish(step, client, request, kind, body);
     return true;
@@ -71,9 +81,12 @@ function onHostRefusal(
   request: PendingRequest,
   envelope: Envelope<typeof kinds.REFUSED>,
 ): void {
-  const { from, kind, body } = envelope;
+  const { from, kind } = envelope;
+  if (envelope.body.code === UNKNOWN_OUTCOME) request.isDoubtful = true;
+  // A stalled host may still apply the request, but the next host can complete it sooner.
+  const isStalled = codeOf(envelope.body.detail) === 'disk-stalled';
+  const body = isStalled ? { ...envelope.body, code: NOT_READY } : envelope.body;
   const { code } = body;
-  if (code === UNKNOWN_OUTCOME) request.isDoubtful = true;
   if (!isRetryable(code) || code === UNKNOWN_OUTCOME || code === DEADLINE_EXCEEDED) {
     check?.(
       'pod-host-failover',
@@ -94,12 +107,19 @@ function onHostRefusal(
   const isExplained = request.tried.length > 1 && hadCause && code === NO_CAPABLE_NODE;
   const isKeyless = code === NO_CAPABLE_NODE && codeOf(request.detail) === 'key-not-received';
   if (code === NO_CAPABLE_NODE && request.asked === from) request.misses++;
-  if (!isExplained && !isKeyless) recordError(request, body);
+  noteRefusal(request, from, body.detail);
+  // A lack of room replaces only that of a smaller host.
+  const isMinor =
+    request.tried.length > 1 &&
+    hadCause &&
+    isLackOfRoom(body.detail) &&
+    !(isLackOfRoom(request.detail) && isLargest(step.node, client, request, from));
+  if (!isExplained && !isKeyless && !isMinor) recordError(request, body);
   check?.(
     'pod-host-failover',
     code === NO_CAPABLE_NODE
       ? !hadCause || request.tried.length <= 1 || request.code !== code
-      : request.code === code && request.retryAfterUs === body.retryAfterUs,
+      : isMinor || (request.code === code && request.retryAfterUs === body.retryAfterUs),
     'a host’s error or retry delay is lost',
   );
   if (request.asked === from) askNext(step, client, request);

@@ -29,6 +29,9 @@ const pendingRequestShape = record({
   /** The current host, or NOBODY. `tried` lists the hosts tried in this round. */
   asked: peer,
   tried: list(peer, MAX_KNOWN_HOSTS),
+  /** The hosts that cannot take a write, and those that had no room for it in this round; see skipping.ts. */
+  skipped: list(peer, MAX_KNOWN_HOSTS),
+  full: list(peer, MAX_KNOWN_HOSTS),
   tries: integer,
   /** The number of tries that a host refused with NO_CAPABLE_NODE, e.g. because it lacks the data or its key. */
   misses: integer,
@@ -48,6 +51,10 @@ const pendingRequestShape = record({
 });
 export type PendingRequest = Of<typeof pendingRequestShape>;
 
+/** An upload that has skipped some hosts. If it is forgotten, the client resends one chunk and then resumes. */
+const detourShape = record({ origin: peer, boot: integer, n: integer, skipped: list(peer, MAX_KNOWN_HOSTS) });
+export const MAX_DETOURS = 256;
+
 /** The gateway's pod client, which forwards requests to pod hosts. It is created on first use. */
 export const podClientShape = record({
   peerHosts: peerHostsShape,
@@ -56,6 +63,7 @@ export const podClientShape = record({
   bodies: own(() => new Bodies<BodyOf<PodRequestKind>>()),
   /** Results being decrypted, and replies waiting to be merged with the next host's reply. */
   found: own(() => new Bodies<PodFound>()),
+  detours: list(detourShape, MAX_DETOURS),
   /** The public key that hosts use to wrap pod keys for this gateway. '' until KEYS reports it. */
   agreement: agreementKey,
   isAgreeing: flag,
@@ -96,6 +104,7 @@ export function createPodClient(): PodClient {
     pending: new RequestTable(pendingRequestShape),
     bodies: new Bodies(),
     found: new Bodies(),
+    detours: [],
     agreement: '',
     isAgreeing: false,
     nextRenewUs: 0,

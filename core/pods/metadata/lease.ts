@@ -171,6 +171,7 @@ function peerHostOf(peerHosts: PeerHosts, peer: Peer): PeerHost {
       attestations: [],
       agreement: '',
       isLeaving: false,
+      storage: null,
       heardUs: 0,
       boot: 0,
       seen: 0,
@@ -223,6 +224,7 @@ export function onLease(step: Step, pods: PodHost, envelope: Envelope<typeof LEA
     inventorySeq: pods.inventorySeq,
     majority: wantsMetadataList ? reportOf(pods.majority, majority?.known) : null,
     voidedWallUs: node.config.voidedWallUs ?? null,
+    storage: { availableBytes: storage.availableBytes, maxPodBytes: storage.maxPodBytes },
   };
   reply(step, envelope, LEASED, body);
   if (wantsMetadataList && majority?.hasNews === true) askLease(step, pods.peerHosts, envelope.from, true);
@@ -275,6 +277,7 @@ export function updatePeerHost(
   if (boot !== peerHost.boot || isNew) peerHost.attestations = keepSigned(node, envelope.from, attestations);
   peerHost.agreement = agreement;
   peerHost.isLeaving = isLeaving;
+  peerHost.storage = envelope.body.storage ?? null;
   peerHost.isQuarantined = isQuarantined === true ? true : null;
   peerHost.inventorySeq = envelope.body.inventorySeq ?? null;
   return peerHost;

@@ -4,8 +4,15 @@ import type { PodDeleted } from '../../schema/pod-records.ts';
 import { because } from '../../wording/reason.ts';
 import { podError } from '../base/errors.ts';
 import { notePending } from '../base/notes.ts';
-import { CONSENTING, DELETING, POLLING, SETTING_POLICY, type Operation } from '../base/request-state.ts';
-import { noteMajorityReached, type PodHost } from '../base/state.ts';
+import {
+  CONSENTING,
+  DELETING,
+  POLLING,
+  SETTING_POLICY,
+  WRITING,
+  type Operation,
+} from '../base/request-state.ts';
+import { noteMajorityReached, placementRuleOf, type PodEntry, type PodHost } from '../base/state.ts';
 import type { Step } from '../node.ts';
 import { pushEntry } from '../replication/replication.ts';
 import { missingOf, spreadMetadata } from './confirmations.ts';
@@ -38,6 +45,14 @@ export function onOperationsAlarm(step: Step, pods: PodHost): void {
   }
 }
 
+function wasDeclined({ what, revision }: Operation, entry: PodEntry | undefined): boolean {
+  if (what !== WRITING || revision === 0 || entry === undefined) return false;
+  return (
+    placementRuleOf(entry.metadata)?.required != null &&
+    [...entry.others.values()].some(({ declined }) => declined >= revision)
+  );
+}
+
 function expireOperation(step: Step, pods: PodHost, operation: Operation): void {
   const entry = pods.entries.get(operation.pod);
   if (entry !== undefined) noteMajorityReached(entry, operation);
@@ -45,7 +60,7 @@ function expireOperation(step: Step, pods: PodHost, operation: Operation): void 
     const detail =
       operation.what === SETTING_POLICY || operation.what === CONSENTING
         ? because('too-few-confirmations')
-        : because('write-unconfirmed');
+        : because(wasDeclined(operation, entry) ? 'second-host-unable' : 'write-unconfirmed');
     const code = changesPod(operation) ? UNKNOWN_OUTCOME : NOT_READY;
     refuseOperation(step, pods, operation, podError(code, detail));
     return;

@@ -12,8 +12,8 @@ import { isDeletedOrExpired, isUnsaved, queueTask, save } from '../metadata/meta
 import { notePending } from '../base/notes.ts';
 import {
   eligibleHosts,
-  isAlive,
   canBeSecondReplica,
+  mayConfirm,
   receiptHoldersFor,
   type PlacementHost,
 } from '../base/placement.ts';
@@ -52,7 +52,7 @@ export function finishOperation(step: Step, pods: PodHost, operation: Operation,
   finish(step, pods, operation, entry);
 }
 
-/** Acknowledges a write once two durable hosts have its data and key, or one host if no other is available (R6.1-6). */
+/** Acknowledges a write once two durable hosts have its data and key, or one host if no other can store it (R6.1-6). */
 function finishWrite(step: Step, pods: PodHost, operation: Operation, entry: PodEntry): void {
   const { node, now } = step;
   const rule = replicaRuleOf(entry);
@@ -74,7 +74,8 @@ function finishWrite(step: Step, pods: PodHost, operation: Operation, entry: Pod
     const { revision = 0, keys = [] } = entry.others.get(peer) ?? {};
     return revision >= operation.revision && (keyId === 0 || keys.includes(keyId));
   });
-  const isAlone = rule.required === null && !others.some(({ peer }) => isAlive(node, peer));
+  const isAlone =
+    rule.required === null && !others.some(({ peer }) => mayConfirm(node, entry, peer, operation.revision));
   if (!isSafe && !isAlone) return;
   const { version } = operation;
   const isCurrent = currentVersionsOf(entry.copy?.versions ?? []).some((one) => isSameRequest(one, version));
@@ -110,16 +111,18 @@ export function lacksSecondHost(
   now: Now,
   keyId: number,
 ): boolean {
-  return !secondPlaces(node, pods, entry, now, keyId).some(({ peer }) => isAlive(node, peer));
+  return !secondPlaces(node, pods, entry, now, keyId).some(({ peer }) =>
+    mayConfirm(node, entry, peer, entry.revision),
+  );
 }
 
-/** Serves a non-owner's read once two hosts have its receipt, or one if no other is alive (R6.2-4). */
+/** Serves a non-owner's read once two hosts have its receipt, or one if no other can store it (R6.2-4). */
 function finishUse(step: Step, pods: PodHost, operation: Operation, entry: PodEntry): void {
   const { node, now } = step;
   if (operation.revision === 0) return;
   const others = receiptHoldersFor(node, pods, entry, now);
   const isSafe = others.some(({ peer }) => (entry.others.get(peer)?.revision ?? 0) >= operation.revision);
-  if (!isSafe && others.some(({ peer }) => isAlive(node, peer))) return;
+  if (!isSafe && others.some(({ peer }) => mayConfirm(node, entry, peer, operation.revision))) return;
   // Authorise the read again, because consent may have changed during the writes.
   const read = operation.read as PodRead;
   const problem = findUseError(node, pods, now, read, operation, entry, true);

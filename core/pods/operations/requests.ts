@@ -15,6 +15,7 @@ import { goneError, isDeletedOrExpired, learnMetadata, NO_CONSENT_LOG } from '..
 import {
   countUnreported,
   eligibleHosts,
+  isAlive,
   mayHold,
   ownPlace,
   placesOf,
@@ -147,7 +148,9 @@ function findPlaintextError(
   const known = entry?.metadata.policy ?? null;
   if (entry === undefined || entry.wanted !== null || known?.terms.policy.encryptionRequired !== false)
     return null;
-  // Only the primary can conclude from a missing replica that the pod was never written.
+  // Only the primary can conclude from a missing replica that the pod was never written, unless it passed the writes on.
+  if ([...entry.others].some(([peer, { print }]) => print !== '' && isAlive(node, peer)))
+    return podError(NO_CAPABLE_NODE, because('encryption-unverifiable'));
   const before = placementRuleOf(entry.metadata)!;
   const [first] = eligibleHosts(node, pods.peerHosts, now, entry.pod, before);
   // If the cluster cannot satisfy the policy, the first host rejects writes but still counts as the primary.

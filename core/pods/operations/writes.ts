@@ -31,9 +31,10 @@ import { allocateWriteDot, mergeBaseOf } from '../base/counters.ts';
 import { capacityError, podError, refuse, type PodError } from '../base/errors.ts';
 import { exceedsSpaceShare } from '../base/fair-share.ts';
 import { mergeReplicas } from '../base/merge.ts';
+import { eligibleHosts, mayBePrimary } from '../base/placement.ts';
 import { changeStaged, repairWith } from '../base/staging.ts';
 import { UPLOADING, WRITING, type Operation } from '../base/request-state.ts';
-import { bytesOf, hasLegalHold, type PodEntry, type PodHost } from '../base/state.ts';
+import { bytesOf, hasLegalHold, placementRuleOf, type PodEntry, type PodHost } from '../base/state.ts';
 import type { Upload } from '../base/transfer-state.ts';
 import type { Node, Step } from '../node.ts';
 import { createOperation } from './operations.ts';
@@ -55,7 +56,7 @@ export function onPodWrite(step: Step, pods: PodHost, envelope: Envelope<typeof 
     refuse(step, envelope, problem);
     return;
   }
-  const entry = openPod(step, pods, pod, write.policy);
+  const entry = openPod(step, pods, pod, write);
   if ('code' in entry) {
     refuse(step, envelope, entry);
     return;
@@ -141,7 +142,8 @@ function stageChunk(step: Step, pods: PodHost, entry: PodEntry, envelope: Envelo
   const { maxPodBytes } = node.config.manifest.podStorage!;
   const refusal =
     reservedBytes > maxPodBytes
-      ? podError(NO_ELIGIBLE_NODE, because('pod-size-limit', maxPodBytes))
+      ? (findLargerHostError(node, pods, now, entry) ??
+        podError(NO_ELIGIBLE_NODE, because('pod-size-limit', maxPodBytes)))
       : findSpaceError(node, pods, now, entry, reservedBy(uploads) - reservedBy(open));
   if (refusal !== null) return refuse(step, envelope, refusal);
   assertStorable(node, entry, now);
@@ -191,11 +193,23 @@ function findRoomError(
   const isOld = next.versions.length > currentVersionsOf(next.versions).length;
   const overLimit = (limit: Reason): PodError =>
     podError(NO_ELIGIBLE_NODE, isOld ? because('limit-with-hold', limit) : limit);
-  if (bytesOf(next) > maxPodBytes) return overLimit(because('pod-size-limit', maxPodBytes));
+  if (bytesOf(next) > maxPodBytes)
+    return findLargerHostError(node, pods, now, entry) ?? overLimit(because('pod-size-limit', maxPodBytes));
   if (next.versions.length >= MAX_VERSIONS) return overLimit(because('pod-version-limit', MAX_VERSIONS));
   if (next.versions.flatMap(chunksOf).length > MAX_WRITTEN_CHUNKS)
     return overLimit(because('pod-chunk-limit', MAX_WRITTEN_CHUNKS));
   return findSpaceError(node, pods, now, entry, bytesOf(next) - bytesOf(entry.wanted) - reservedBytes);
+}
+
+/** Returns a refusal that passes an oversized pod on, if a possible primary accepts larger pods than this host (R3-9). */
+function findLargerHostError(node: Node, pods: PodHost, now: Now, entry: PodEntry): PodError | null {
+  const { maxPodBytes } = node.config.manifest.podStorage!;
+  const rule = placementRuleOf(entry.metadata)!;
+  const hasLarger = eligibleHosts(node, pods.peerHosts, now, entry.pod, rule).some(
+    (place) =>
+      mayBePrimary(rule, place) && (pods.peerHosts.get(place.peer)?.storage?.maxPodBytes ?? 0) > maxPodBytes,
+  );
+  return hasLarger ? capacityError(because('pod-host-too-small', maxPodBytes)) : null;
 }
 
 /** Checks the host's free space and the owner's share of it. */

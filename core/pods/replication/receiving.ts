@@ -12,6 +12,7 @@ import {
   NOT_KEPT,
   PULLING,
   RECORDS_WANTED,
+  UNABLE,
   WANTED,
   type PodCopied,
   type PodCopy,
@@ -32,6 +33,7 @@ import { assertStorable } from '../base/assertions.ts';
 import { fingerprintOf } from '../base/checksums.ts';
 import { mergeBaseOf } from '../base/counters.ts';
 import { exceedsReplicaShare } from '../base/fair-share.ts';
+import { hasStalledDisk } from '../base/errors.ts';
 import { mergeReplicas } from '../base/merge.ts';
 import { noteDeclined } from '../base/notes.ts';
 import { holdersFor, mayHold, ownPlace } from '../base/placement.ts';
@@ -156,8 +158,11 @@ function acceptReplica(step: Step, pods: PodHost, source: ReplyAddress, replica:
   const joined = mergeReplicas(node, mergeBaseOf(entry), copy, hasLegalHold(entry.metadata));
   const needed = neededChunksOf(copy, joined);
   const missing = held === null ? [] : needed.filter(({ hash }) => !held.has(hash));
-  const problem =
-    findUnfit(node, pods, entry, now, { ...replica, copy }) ?? findLackOfRoom(node, pods, entry, now, joined);
+  const unfit = findUnfit(node, pods, entry, now, { ...replica, copy });
+  const problem = unfit ?? findLackOfRoom(node, pods, entry, now, joined);
+  // The pull stays open, so that it continues once the disk responds.
+  if (problem === null && hasStalledDisk(node, now))
+    return decline(step, offered, because('disk-stalled'), UNABLE);
   if (problem === null && missing.length > 0) {
     if (isPaused(pods, now, replica)) return decline(step, offered, because('pod-disk-failed'));
     startPull(step, pods, entry, {
@@ -172,7 +177,7 @@ function acceptReplica(step: Step, pods: PodHost, source: ReplyAddress, replica:
   }
 
   if (listing !== null && (pods.pulls.get(pod)?.source ?? source).to === source.to) dropPull(pods, entry);
-  if (problem !== null) return decline(step, offered, problem);
+  if (problem !== null) return decline(step, offered, problem, unfit === null ? UNABLE : NOT_KEPT);
   if (listing === null) for (const chunk of needed) repairWith(pods, entry, chunk);
   const isStored = entry.copy !== null && entry.storing === 0 && (entry.staged?.arrived.length ?? 0) === 0;
   if (isStored && fingerprintOf(node, joined) === entry.print) {
@@ -188,9 +193,9 @@ function acceptReplica(step: Step, pods: PodHost, source: ReplyAddress, replica:
   } else decline(step, offered, because('replica-disk-busy'));
 }
 
-function decline(step: Step, offered: Offered, why: Reason): void {
+function decline(step: Step, offered: Offered, why: Reason, keeping = NOT_KEPT): void {
   noteDeclined(step, offered.pod, offered.source.to, why);
-  answerOffer(step, offered, NOT_KEPT);
+  answerOffer(step, offered, keeping);
 }
 
 /** Returns the hashes of the pod's intact chunks on this host. Chunks of other pods never count. */

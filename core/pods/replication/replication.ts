@@ -18,6 +18,7 @@ import {
   isIdle,
   isPresent,
   canBeSecondReplica,
+  mayConfirm,
   receiptHoldersFor,
   type PlacementHost,
 } from '../base/placement.ts';
@@ -27,6 +28,7 @@ import {
   NOT_KEPT,
   PULLING,
   RECORDS_WANTED,
+  UNABLE,
   VERIFYING,
   WANTED,
   type PodCopied,
@@ -64,9 +66,12 @@ export function pushEntry(
   // pod.
   const isTrusted = ({ peer }: PlacementHost): boolean =>
     isAlive(node, peer) && !isIdle(node, entry, now, peer);
+  const hasDeclined = ({ peer }: PlacementHost): boolean =>
+    isAlive(node, peer) && !mayConfirm(node, entry, peer, entry.revision);
   // Hosts that can make a write durable come first, even if suspected, because only they can complete the write.
   const priorityOf = (place: PlacementHost): number =>
-    2 * Number(canBeSecondReplica(rule, place, rule.needsKey === true)) + Number(isTrusted(place));
+    3 * Number(canBeSecondReplica(rule, place, rule.needsKey === true)) +
+    (hasDeclined(place) ? 0 : 1 + Number(isTrusted(place)));
   const byPriority = (left: PlacementHost, right: PlacementHost): number =>
     priorityOf(right) - priorityOf(left);
   const isUsed = pods.works.entries().some(({ pod, what }) => pod === entry.pod && what === READING);
@@ -209,7 +214,7 @@ export function onChunkWanted(step: Step, pods: PodHost, envelope: Envelope<type
   reply(step, envelope, POD_CHUNK, body);
 }
 
-/** Handles the reply to a replica or offer sent in this boot. Returns the entry if the other host has stored it. */
+/** Handles the reply to a replica or offer sent in this boot. Returns the entry if the other host has stored it or is unable to. */
 export function onPodKept(step: Step, pods: PodHost, envelope: Envelope<typeof POD_KEPT>): PodEntry | null {
   const { node, now } = step;
   const { from, n } = envelope;
@@ -219,7 +224,7 @@ export function onPodKept(step: Step, pods: PodHost, envelope: Envelope<typeof P
     countRefusal(node, REFUSAL_LATE);
     return null;
   }
-  if (keeping === KEPT || keeping === NOT_KEPT) countOffers(pods, from, -1);
+  if (keeping === KEPT || keeping === NOT_KEPT || keeping === UNABLE) countOffers(pods, from, -1);
   if (metadata !== null && metadata.pod === pod) learnMetadata(step, pods, metadata);
   const other = entry.others.get(from);
   if (other === undefined || n < Math.max(other.sinceN, pods.peerHosts.get(from)?.sinceN ?? 0)) return null;
@@ -245,12 +250,17 @@ export function onPodKept(step: Step, pods: PodHost, envelope: Envelope<typeof P
     if (!(isKeyOnly && hadCopy)) other.reportedUs = Math.max(0, now.monoUs - RESEND_US);
     if (!isKeyOnly || hadCopy) other.idleUs = 0;
     other.revision = Math.max(other.revision, revision);
+    if (revision >= other.declined) other.declined = 0;
     if (isVerified === true && n >= entry.verifyFromN) other.verified = revision;
     if (place !== undefined) pushKeys(step, pods, entry, [place], byWallUs);
     return entry;
   }
 
   Object.assign(other, { revision: 0, verified: 0, print: '' });
+  if (keeping === UNABLE) {
+    other.declined = Math.max(other.declined, revision);
+    return entry;
+  }
   const isWanted = keeping === WANTED || keeping === RECORDS_WANTED;
   // Send the versions too if the replica has changed since the offer.
   const includesVersions = keeping === WANTED || revision !== entry.revision;

@@ -2,7 +2,7 @@ import { replyTo, type ReplyAddress } from '../../base/reply-address.ts';
 import { check } from '../../kernel/check.ts';
 import { POD_KEPT } from '../../schema/kinds.ts';
 import { allowsStorage } from '../../schema/location-policy.ts';
-import { KEPT, NOT_KEPT, type PodKept } from '../../schema/pod-records.ts';
+import { KEPT, NOT_KEPT, UNABLE, type PodKept } from '../../schema/pod-records.ts';
 import { placementRuleOf } from '../base/state.ts';
 import type { Step } from '../node.ts';
 
@@ -25,7 +25,7 @@ export function answerOffer(
     keeping !== KEPT || allowsStorage(placementRuleOf(entry!.metadata)!, step.node.config.manifest.region),
     'a replica in a forbidden region is acknowledged',
   );
-  const metadata = keeping === NOT_KEPT ? (entry?.metadata ?? null) : null;
+  const metadata = keeping === NOT_KEPT || keeping === UNABLE ? (entry?.metadata ?? null) : null;
   const body: PodKept = { pod, revision, keeping, keys: [...(entry?.keys ?? [])], metadata, isVerified };
   replyTo(step, source, POD_KEPT, body);
 }

@@ -46,6 +46,7 @@ export const MEMBERSHIP = {
     `version ${version} of ${name}: run \`watershed model pull\` for another compute node, or revoke the version`,
   'unmoved-agents': (count: number) => `running agents (${count}): wait until they end`,
   'unmoved-board': 'admissions and peerings: they need another running member that has an address',
+  'disk-stalled': 'the node’s disk does not respond; retry later',
   'shutting-down': 'the node is shutting down',
   'probes-timed-out': 'direct and indirect probes timed out',
   'suspicion-unrefuted': (ms: number) => `suspected for ${ms} ms without a refutation`,

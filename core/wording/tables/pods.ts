@@ -30,6 +30,11 @@ export const PODS = {
   'decryption-key-missing': 'the key to decrypt the pod is missing',
   'decryption-failed': 'the host’s key does not decrypt the pod',
   'pod-disk-full': 'the pod host’s disk is full, so it allows only reads',
+  'pod-host-too-small': (bytes: number) =>
+    `a pod may have ${bytes} bytes on this host, and no larger host has taken it`,
+  'larger-host-timed-out': 'the pod hosts that respond have no room, and a larger one does not respond',
+  'second-host-unable':
+    'only one host has stored the write, because the other hosts in the required region are full or their disks fail',
   'pod-disk-failed': 'the pod host’s disk failed',
   'pod-deleted': 'the pod has been deleted',
   'host-region': 'its policy does not allow it in this region',

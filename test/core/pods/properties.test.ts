@@ -213,6 +213,7 @@ describe('properties of pods', () => {
         inventorySeen: 0,
         sinceN: 0,
         openOffers: 0,
+        storage: null,
       };
       const peerHosts: PeerHosts = new Map();
       for (const [i, region] of places.entries()) {
