@@ -1,6 +1,6 @@
 import { NO_CONSENT_LOG } from '../../core/pods/metadata/metadata.ts';
 import type { Now } from '../../core/kernel/time.ts';
-import { NO_ELIGIBLE_NODE, OVERLOADED } from '../../core/schema/outcomes.ts';
+import { NO_ELIGIBLE_NODE } from '../../core/schema/outcomes.ts';
 import { readClock, WALL_EPOCH_US } from '../base/clocks.ts';
 import { RECOVERY_DEADLINE_US } from '../base/run-limits.ts';
 import { hasLostData } from '../invariants/fault-model/history.ts';
@@ -84,9 +84,8 @@ export function pendingPolicies(world: World, machines: readonly Machine[]): str
     const knowing = there.filter((host) => !hasLostData(host));
     if (2 * knowing.length <= hosts.length && mayLackPolicies(world, hosts[0].cluster, there)) return [];
     const isPrimary = (host: Machine): boolean =>
-      mayHold(host, pod) && mayBePrimary(world, pod.policies.at(-1)!, host);
-    if (last?.act === 'write' && !hosts.some(isPrimary)) return [];
-    if (last?.act === 'write' && mayMeetFullPrimary(world, hosts, there, pod)) return [];
+      mayHold(host, pod) && mayBePrimary(world, pod.policies.at(-1)!, host) && !lacksRoom(world, host, pod);
+    if (last?.act === 'write' && !there.some(isPrimary)) return [];
     if (last?.act === 'write' && !mayBeSafe(world, hosts, there, pod)) return [];
     return [`policy ${document.terms.version} of pod ${pod.name} has not taken effect`];
   });
@@ -124,6 +123,10 @@ function mayHold({ spec, adversary }: Machine, { policies }: OwnedPod): boolean 
   return adversary === null && isFit && allows(policy, spec.region);
 }
 
+function lacksRoom(world: World, host: Machine, pod: OwnedPod): boolean {
+  return world.faultModel.space.lacks(host, pod, 'write') || isTooLarge(world, [host], pod);
+}
+
 /**
  * Returns true if the write that encrypts a pod can complete. The write needs two usable holders, or only one if there
  * is no other live host to wait for. If the policy requires replicas in a region, it always needs two holders there.
@@ -135,33 +138,18 @@ function mayBeSafe(
   pod: OwnedPod,
 ): boolean {
   const policy = pod.policies[pod.policies.length - 1];
-  const lacksRoom = (host: Machine): boolean =>
-    world.faultModel.space.lacks(host, pod, 'write') || isTooLarge(world, [host], pod);
   const isAwaited = (host: Machine): boolean =>
-    isLive(host) && (!there.includes(host) || lacksRoom(host)) && allows(policy, host.spec.region);
+    isLive(host) && !there.includes(host) && allows(policy, host.spec.region);
   const able = there.filter(
-    (host) => mayHold(host, pod) && isDurable(policy, host) && mayHaveKeys(world, host) && !lacksRoom(host),
+    (host) =>
+      mayHold(host, pod) &&
+      isDurable(policy, host) &&
+      mayHaveKeys(world, host) &&
+      !lacksRoom(world, host, pod),
   );
   const { crossBorderAllowed, requiredRegion } = policy.document.terms.policy;
   if (crossBorderAllowed && requiredRegion !== null) return able.length > 1;
   return able.length > 1 || !hosts.some(isAwaited);
-}
-
-/** Returns true if writes were rejected for lack of space, and a host that may be the primary is full or still faulty. */
-function mayMeetFullPrimary(
-  world: World,
-  hosts: readonly Machine[],
-  there: readonly Machine[],
-  pod: OwnedPod,
-): boolean {
-  const { policies, requests } = pod;
-  const mayBeFull = (host: Machine): boolean =>
-    world.faultModel.space.lacks(host, pod, 'write') || (isLive(host) && !there.includes(host));
-  return (
-    requests.some(
-      ({ act, toward, code }) => act === 'write' && toward === policies.length && code === OVERLOADED,
-    ) && hosts.some((host) => mayBePrimary(world, policies[policies.length - 1], host) && mayBeFull(host))
-  );
 }
 
 /** Checks that the available pod hosts hold leases from each other (R6.1-3). */

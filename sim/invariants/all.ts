@@ -35,6 +35,7 @@ import { PodAcknowledgementsCheck } from './pods/replication/acknowledgements.ts
 import { RecordMergeCheck } from './pods/replication/record-merge.ts';
 import { ReadResultsCheck } from './pods/access/read-results.ts';
 import { PodAvailabilityCheck } from './pods/replication/availability.ts';
+import { DegradedHostsCheck } from './pods/replication/degraded-hosts.ts';
 import { PodTransferTimeoutCheck } from './pods/replication/transfer-timeouts.ts';
 import { DeletionProtocolCheck } from './pods/policy/deletion-protocol.ts';
 import { CancellationCheck } from './requests/cancellation.ts';
@@ -203,6 +204,7 @@ const CLASSES = [
   PolicyLeaseCheck,
   RejectedWritesCheck,
   PodAvailabilityCheck,
+  DegradedHostsCheck,
   PodTransferTimeoutCheck,
   DeletionProtocolCheck,
   DeletionCertificatesCheck,

@@ -112,6 +112,11 @@ function fillDisk({ nodes, atUs, untilUs }: FaultWindow): Partial<TargetedFaults
   };
 }
 
+/** Stops a host's disk while the host still answers probes, so that writes must skip it. */
+function hangDisk({ nodes, atUs, untilUs }: FaultWindow): Partial<TargetedFaults> {
+  return { faults: [{ kind: 'stalledDisk', atUs, untilUs, nodes: [nodes[0]], byUs: null }] };
+}
+
 /** Crashes a host so that deletions wait for it. Meanwhile a host that confirmed them restarts, possibly from a backup. */
 function holdUpDeletions({ nodes, pods, atUs, untilUs, draw }: FaultWindow): Partial<TargetedFaults> {
   const first = draw(pods.length - 1);
@@ -244,6 +249,8 @@ const POD_FAULTS: readonly TargetedFaultGenerator[] = [
   outrunHost,
   outrunHost,
   fillDisk,
+  fillDisk,
+  hangDisk,
   holdUpDeletions,
   rotDisk,
   leaveWithOpenRequests,

@@ -39,6 +39,11 @@ export function hadFullDisk(world: World, { spec }: Machine): boolean {
   return hadNodeFault(world, spec.name, ['fullDisk']);
 }
 
+/** Returns true if the node's disk has been full or stalled since `sinceUs`, so that other nodes may have skipped it (R3-9). */
+export function hadDiskTrouble(world: World, { spec }: Machine, sinceUs: number): boolean {
+  return hadNodeFault(world, spec.name, ['fullDisk', 'stalledDisk'], sinceUs);
+}
+
 /** Returns true if the node's disk has lost some or all of its records. */
 export function hasLostData({ diskLostUs }: Machine, sinceUs = 0): boolean {
   return diskLostUs >= Math.max(0, sinceUs);

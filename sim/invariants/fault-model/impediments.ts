@@ -7,13 +7,15 @@ import { isInCluster, isInnerLinkFault } from './history.ts';
 import { HOME_LINK, NEWS_US, RECOVERY_US } from './limits.ts';
 
 /** The work that a rule demands. A rule that does not name its work asks for `any`. */
-export type Work = 'inference' | 'pods' | 'repair' | 'any';
+export type Work = 'inference' | 'pods' | 'writes' | 'repair' | 'any';
 
 const ACCELERATOR_FAULTS: readonly FaultKind[] = ['slowAccelerator', 'outOfMemory', 'failingAccelerator'];
 
 /** The most messages that follow each other in one pod call, and the most of them that carry the pod's data. */
 const HOPS = 12;
 const DATA_HOPS = 4;
+/** With this timeout, a pod call can skip a stalled host well before its deadline. */
+const MOST_SILENCE_US = 3 * SECOND_US;
 
 /** Returns when a fault could last impede a cluster's work, or −Infinity. The work in question began at `sinceUs`. */
 export function lastImpedimentUs(world: World, work: Work, cluster: number, sinceUs = world.nowUs): number {
@@ -41,7 +43,20 @@ function canImpede(world: World, armed: ArmedFault, work: Work, cluster: number,
   if (work === 'any') return true;
   // Pods never leave their cluster.
   const isInside = !('bothWays' in fault) || isInnerLinkFault(armed, world.scenario.clusters[cluster].name);
+  if (work === 'writes')
+    return isInside && !ACCELERATOR_FAULTS.includes(fault.kind) && !mustBeSkipped(world, armed);
   return isInside && !isHarmlessToData;
+}
+
+/**
+ * Returns true for a disk fault that must not stop a write (R3-9). A gateway finds each stalled host by a timeout, so
+ * only the sole stall of a run counts, and only if a call has the time. A disk that is merely slow is not skipped.
+ */
+function mustBeSkipped(world: World, { fault }: ArmedFault): boolean {
+  if (fault.kind !== 'stalledDisk') return fault.kind === 'fullDisk';
+  const stalls = world.faults.disruptions.filter(({ kind, fired }) => kind === 'stalledDisk' && fired > 0);
+  const isSole = stalls.length === 1 && fault.nodes.length === 1 && fault.flap === undefined;
+  return isSole && fault.byUs === null && parameterRangesOf(world)[1].podSilenceUs <= MOST_SILENCE_US;
 }
 
 /** A node that has been off for a while no longer disturbs the others. */

@@ -27,7 +27,7 @@ const COMPUTING = 2;
 const ROLES = 3;
 /** After the first piece: ten minutes of streaming, and a minute to store the usage record. */
 const LONGEST_STREAM_US = 660_000_000;
-const DRAINING: readonly unknown[] = ['leaving', 'shutting-down'];
+const DRAINING: readonly unknown[] = ['leaving', 'shutting-down', 'disk-stalled'];
 
 const RELAYED_FIELDS = [
   'contextTokens',

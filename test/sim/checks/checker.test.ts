@@ -71,6 +71,7 @@ const IDLE = [
   'uses-stopped',
   'pod-host-failover',
   'pods-served',
+  'writes-find-room',
   'deletions-confirmed',
   'deletion-true',
   'erasure-noticed',

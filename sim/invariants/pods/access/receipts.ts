@@ -10,7 +10,7 @@ import { withinModel } from '../../fault-model/limits.ts';
 import { isWithinNode, keyOf, versionsIn } from '../support/envelopes.ts';
 import { parameterRangesOf } from '../../support/node-conditions.ts';
 import { Guarantee, type Sent } from '../../support/invariant.ts';
-import { findEligibleHosts } from '../support/replica-counts.ts';
+import { findEligibleHosts, mayHaveDeclined } from '../support/replica-counts.ts';
 import { isSeenBy } from '../support/record-order.ts';
 import { nameOf, applicablePolicies } from '../../support/pod-policies.ts';
 import { OVERLOADED } from '../../support/constants.ts';
@@ -214,9 +214,9 @@ export class PodReceiptsCheck extends Guarantee {
         !world.writtenDecisions.wasRemoved(one, world.nowUs),
     );
     if (!areHostsPresent || pod.policies.length > 1) return false;
-    return hosts.some(({ index, disk }) => {
-      const copy = disk.records.under('pod', pod.id)?.pod?.copy;
-      return index !== host.index && (copy?.versions.length ?? 0) > 0;
+    return hosts.some((other) => {
+      const copy = other.disk.records.under('pod', pod.id)?.pod?.copy;
+      return other !== host && (copy?.versions.length ?? 0) > 0 && !mayHaveDeclined(world, other, pod);
     });
   }
 
@@ -239,7 +239,7 @@ export class PodReceiptsCheck extends Guarantee {
         knowsAlive(host, peer) && receivedUs > sinceUs && !reply!.isLeaving && reply!.isQuarantined !== true
       );
     };
-    const others = hosts.filter((other) => other !== host);
+    const others = hosts.filter((other) => other !== host && !mayHaveDeclined(world, other, pod));
     return others.some(isReported) || findEligibleHosts(world, host, pod, others).length > 0;
   }
 

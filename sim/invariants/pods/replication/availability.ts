@@ -6,7 +6,7 @@ import { onceSettled } from '../../fault-model/limits.ts';
 import { isWithinNode, keyOf, POD_REPLIES } from '../support/envelopes.ts';
 import { parameterRangesOf, SECOND_US } from '../../support/node-conditions.ts';
 import { Guarantee, OK, type Handled, type Sent } from '../../support/invariant.ts';
-import { isDue, mayWaitForLeases, type PodOperation } from './expected-service.ts';
+import { FEW_REQUESTS, isDue, mayWaitForLeases, type PodOperation } from './expected-service.ts';
 import { nameOf } from '../../support/pod-policies.ts';
 import { canReachHosts, findStableHosts, type StableHosts } from './stable-hosts.ts';
 import {
@@ -28,8 +28,6 @@ import { handoverDueUs } from '../../fault-model/replicas.ts';
 const PROMPT_US = 3 * SECOND_US;
 /** A request with a shorter deadline may legitimately time out. */
 const ENOUGH_US = 9 * SECOND_US;
-/** A limit on open requests at or below this number may really be reached, which excuses a rejection. */
-const FEW_REQUESTS = 64;
 
 /** The errors of a request that has reached its deadline. It may end with the last refusal of a host. */
 const TIMEOUTS: readonly number[] = [DEADLINE_EXCEEDED, UNKNOWN_OUTCOME, NOT_READY, NO_CAPABLE_NODE];

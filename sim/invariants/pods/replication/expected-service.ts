@@ -30,6 +30,8 @@ import { hadPodImpediment } from '../../fault-model/impediments.ts';
 import { hadOrder } from '../../fault-model/orders.ts';
 
 const AGENT_USE = 1;
+/** A limit on open requests at or below this number may really be reached, which excuses a rejection. */
+export const FEW_REQUESTS = 64;
 /** Below these counts, a host has room for one more concurrent version, version or receipt. */
 const MOST_SIBLINGS = 7;
 const MOST_VERSIONS = 250;
@@ -115,7 +117,7 @@ function canGive(host: Machine, operation: PodOperation): boolean {
 }
 
 /** Returns true if every host has room for the whole pod plus one more write or receipt. */
-function hasRoom(world: World, { pod, kind, atUs }: PodOperation, hosts: readonly Machine[]): boolean {
+export function hasRoom(world: World, { pod, kind, atUs }: PodOperation, hosts: readonly Machine[]): boolean {
   const bytes = bytesOf(world, pod) + 2 * world.scenario.pods![pod.group].sizeBytes;
   const isHeld = pod.policies.some(isHold);
   return hosts.every((host) => {

@@ -5,6 +5,7 @@
 import type { Machine } from '../../../world/machine.ts';
 import type { OwnedPod, OwnedPolicy, PodRequest } from '../../../people/pods/owned-pod.ts';
 import type { World } from '../../../world/world.ts';
+import { hadDiskTrouble } from '../../fault-model/history.ts';
 import { isHandingOver } from '../../fault-model/pod-hosts.ts';
 import { ceilingKnownTo, wasDemoted, hasFixedTrust, trustOf } from '../../trust/attested-trust.ts';
 import { parameterRangesOf } from '../../support/node-conditions.ts';
@@ -129,9 +130,14 @@ export function findEligibleHosts(
       allows(policy, reply.region) &&
       ceilingKnownTo(world, machine, peer) >= COMMUNITY &&
       ((adversary === null && !wasDemoted(world, other)) || reply.trust >= COMMUNITY);
-    const hasSpace = !world.faultModel.space.lacks(other, pod, 'write', world.nowUs - retryUsOf(world));
-    return isThere && isFit && isKnown && hasSpace;
+    return isThere && isFit && isKnown && !mayHaveDeclined(world, other, pod);
   });
+}
+
+/** Returns true if a host has lately had no room for the pod, or a full or stalled disk (R3-9). */
+export function mayHaveDeclined(world: World, host: Machine, pod: OwnedPod): boolean {
+  const sinceUs = world.nowUs - retryUsOf(world);
+  return world.faultModel.space.lacks(host, pod, 'write', sinceUs) || hadDiskTrouble(world, host, sinceUs);
 }
 
 /** Returns how long a host that had no space for a replica may be skipped. */

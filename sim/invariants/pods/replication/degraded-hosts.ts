@@ -1,0 +1,94 @@
+import { POD_WRITE } from '../../../../core/schema/kinds.ts';
+import { codeOf, explain } from '../../../../core/wording/reason.ts';
+import type { PodRequest } from '../../../people/pods/owned-pod.ts';
+import type { Machine } from '../../../world/machine.ts';
+import type { World } from '../../../world/world.ts';
+import { hadDiskTrouble } from '../../fault-model/history.ts';
+import { losesMessages } from '../../fault-model/impediments.ts';
+import { NEWS_US, onceSettled } from '../../fault-model/limits.ts';
+import { isInService, isSettled } from '../../fault-model/settled.ts';
+import { CANCELLED } from '../../support/constants.ts';
+import { Guarantee, OK } from '../../support/invariant.ts';
+import { parameterRangesOf, READY } from '../../support/node-conditions.ts';
+import { nameOf } from '../../support/pod-policies.ts';
+import { podHostsOf } from '../../support/stored-data.ts';
+import { isKnown } from '../support/replica-counts.ts';
+import { FEW_REQUESTS, hasRoom, isDue, type PodOperation } from './expected-service.ts';
+
+const REQUEST_LIMITS: readonly unknown[] = [
+  'gateway-pod-request-limit',
+  'host-request-limit',
+  'key-request-limit',
+  'pod-request-displaced',
+];
+
+/**
+ * Checks that a degraded pod host is no worse than a dead one (R3-9). An owner's write is due if it would be due in a
+ * cluster of only the hosts that have room and a working disk. `pods-served` judges the writes that every host can take.
+ */
+export class DegradedHostsCheck extends Guarantee {
+  readonly name = 'writes-find-room';
+  readonly holds = onceSettled();
+  override readonly subject = 'pods';
+  readonly promise =
+    'a write succeeds if enough eligible pod hosts have room, although other hosts are full or their disks stall';
+  readonly watches = { ticks: true } as const;
+  private next = 0;
+  private open: PodRequest[] = [];
+  /** When a node of each cluster was last starting. A full or stalled disk prolongs a start. */
+  private readonly startingUs = new Map<number, number>();
+
+  override onTick(world: World): void {
+    const { requests, pods } = world.podOwners;
+    if (pods.length === 0) return;
+    for (const { node, cluster } of world.machines)
+      if (node.phase !== READY) this.startingUs.set(cluster, world.nowUs);
+    for (; this.next < requests.length; this.next++) {
+      const request = requests[this.next];
+      if (request.act === 'write' && request.person === request.pod.owner) this.open.push(request);
+    }
+    for (const request of this.open) if (request.code >= 0) this.judge(world, request);
+    this.open = this.open.filter(({ code }) => code < 0);
+  }
+
+  private judge(world: World, request: PodRequest): void {
+    const { pod, person, body, askedUs, askedOf, code, reason } = request;
+    const cluster = world.podOwners.clusterOf(person);
+    // Owners abandon some uploads by choice.
+    if (code === CANCELLED || askedOf.length === 0 || !this.isCalm(world, cluster, askedUs)) return;
+    const [{ maxPodRequests }] = parameterRangesOf(world);
+    if (maxPodRequests <= FEW_REQUESTS && REQUEST_LIMITS.includes(codeOf(reason))) return;
+
+    const operations = askedOf.map((peer): PodOperation => ({
+      gateway: world.machines[peer],
+      pod,
+      kind: POD_WRITE,
+      origin: person,
+      body,
+      atUs: askedUs,
+    }));
+    const hosts = podHostsOf(world, cluster);
+    const isAble = (host: Machine): boolean =>
+      !hadDiskTrouble(world, host, askedUs - NEWS_US) && hasRoom(world, operations[0], [host]);
+    const able = hosts.filter(isAble);
+    if (able.length === hosts.length || !hosts.every((host) => isKnown(world, host))) return;
+    if (!operations.every((one) => isDue(world, one, { up: able, isWhole: true }))) return;
+    this.checked++;
+    if (code === OK) return;
+    const names = able.map(({ spec }) => spec.name).join(', ');
+    this.violate(
+      world,
+      `${nameOf(pod)}: a write from ${askedUs} µs ends with error ${code} (${explain(reason)}), although these hosts have room: ${names}`,
+    );
+  }
+
+  /** Returns true if nothing but degraded disks has disturbed the cluster since well before `sinceUs`. */
+  private isCalm(world: World, cluster: number, sinceUs: number): boolean {
+    return (
+      (this.startingUs.get(cluster) ?? 0) < sinceUs - NEWS_US &&
+      !losesMessages(world) &&
+      isSettled(world, cluster, sinceUs, 'writes') &&
+      world.machines.every((one) => one.cluster !== cluster || isInService(world, one))
+    );
+  }
+}
