@@ -11,14 +11,14 @@ import { sampleMembers } from '../membership/members.ts';
 import { samplePeeredBridges } from '../peering/sessions.ts';
 import type { StepDone } from '../agents/node.ts';
 import type { Answer } from '../schema/request-bodies.ts';
+import { releaseCrossing } from '../requests/bridge.ts';
 import { releaseAnswer } from '../requests/gateway.ts';
-import type { AnsweredRequest, CrossClusterAnswer, Ranking } from '../requests/node.ts';
+import type { AnsweredRequest, CrossClusterAnswer, ExportError, Ranking } from '../requests/node.ts';
 import type { NodeConfig } from '../schema/config.ts';
 import type { Priority } from '../schema/priority.ts';
 import { write } from './feature-writes.ts';
 import { forgetNextWake, type NameOfState, type Node } from './node.ts';
 import { reply, send, type ReplyTarget } from '../base/send.ts';
-import type { Reason } from '../wording/reason.ts';
 import type { Message } from '../base/message.ts';
 
 /**
@@ -66,10 +66,15 @@ export interface Feature<State = unknown, Saved = unknown> {
   onAnswer?(step: Step<State>, request: AnsweredRequest, answer: Answer): void;
   /** Called when a compute node has stored an agent step's result, and again after each restart. */
   onStepDone?(step: Step<State>, done: StepDone): void;
-  /** Called when a bridge receives an answer from another cluster or serves one to it. */
-  onCrossed?(step: Step<State>, request: AnsweredRequest, answer: Answer, crossed: CrossClusterAnswer): void;
+  /** Called when a priced answer crosses a bridge. Return true to hold it until `step.releaseCrossing` or the deadline. */
+  holdsCrossing?(
+    step: Step<State>,
+    request: AnsweredRequest,
+    answer: Answer,
+    crossed: CrossClusterAnswer,
+  ): boolean;
   /** Returns a reason for a bridge to reject another cluster's request, or null. `cluster` is its genesis hash. */
-  findExportError?(step: Step<State>, cluster: string, priority: Priority | null): Reason | null;
+  findExportError?(step: Step<State>, cluster: string, priority: Priority | null): ExportError | null;
 }
 
 /** A feature as the core sees it, without the types of its messages. */
@@ -135,6 +140,11 @@ export class Step<State> implements StepContext<Node> {
   /** Sends a held answer. Returns false if the request has already failed, e.g. at its deadline. */
   get release(): (request: Pick<AnsweredRequest, 'origin' | 'originBoot' | 'n'>) => boolean {
     return (request) => releaseAnswer(this, request);
+  }
+
+  /** Relays an answer that a bridge holds, unless the request has already failed. */
+  get releaseCrossing(): (request: Pick<AnsweredRequest, 'origin' | 'originBoot' | 'n'>) => void {
+    return (request) => releaseCrossing(this, request);
   }
 
   /** Signs a hash with the node's key, using the KEYS device. Returns the id for `onSigned`. */

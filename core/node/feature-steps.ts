@@ -9,10 +9,9 @@ import { NO_FEATURES, ownFeatures } from './feature-states.ts';
 import { FEATURES } from './features.ts';
 import type { Answer } from '../schema/request-bodies.ts';
 import type { StepDone } from '../agents/node.ts';
-import type { AnsweredRequest, CrossClusterAnswer, Ranking } from '../requests/node.ts';
+import type { AnsweredRequest, CrossClusterAnswer, ExportError, Ranking } from '../requests/node.ts';
 import type { Priority } from '../schema/priority.ts';
 import type { Node, Step } from './node-state.ts';
-import type { Reason } from '../wording/reason.ts';
 import type { Declaration, Handler } from '../base/message.ts';
 
 /** The features' messages, with handlers that take the node's step. */
@@ -148,17 +147,18 @@ export function onStepDone(step: Step, done: StepDone): void {
   for (const feature of FEATURES) feature.onStepDone?.(new FeatureStep(feature, step), done);
 }
 
-export function onCrossed(
+export function holdsCrossing(
   step: Step,
   request: AnsweredRequest,
   answer: Answer,
   crossed: CrossClusterAnswer,
-): void {
-  for (const feature of FEATURES)
-    feature.onCrossed?.(new FeatureStep(feature, step), request, answer, crossed);
+): boolean {
+  return FEATURES.some((feature) =>
+    feature.holdsCrossing?.(new FeatureStep(feature, step), request, answer, crossed),
+  );
 }
 
-export function findExportError(step: Step, cluster: string, priority: Priority | null): Reason | null {
+export function findExportError(step: Step, cluster: string, priority: Priority | null): ExportError | null {
   for (const feature of FEATURES) {
     const error = feature.findExportError?.(new FeatureStep(feature, step), cluster, priority) ?? null;
     if (error !== null) return error;

@@ -7,6 +7,7 @@ import type { Genesis } from '../schema/admission-documents.ts';
 import { genesisHash } from '../trust/genesis.ts';
 import { peeringShape, revocationShape } from '../schema/border-documents.ts';
 import { isInForce, isRevokedBy, isSignedBySide, otherSideOf, peeringHash } from './peering.ts';
+import { replacedBy, replacedTermsShape } from './prices.ts';
 import { sortShortList } from '../kernel/lists.ts';
 import { compareTexts } from '../kernel/texts.ts';
 
@@ -17,6 +18,7 @@ const agreementShape = record({
   /** True once the other side's signatures have been verified, which requires that side's cluster record. */
   isProven: flag,
   revocation: optional(shared(revocationShape)),
+  replaced: replacedTermsShape,
 });
 export type Agreement = Of<typeof agreementShape>;
 
@@ -32,9 +34,9 @@ export function createAgreements(): Agreements {
   return { own: '', held: new Map() };
 }
 
-export function startAgreements(node: Node, agreements: Agreements): void {
+export function startAgreements(node: Node, agreements: Agreements, now: Now): void {
   agreements.own = genesisHash(node.pure, node.config.genesis);
-  for (const agreed of node.config.peerings) mergePeering(node, agreements, agreed, null);
+  for (const agreed of node.config.peerings) mergePeering(node, agreements, agreed, null, now);
 }
 
 /** Merges a newer peering that this cluster's operators signed. Returns true on change. `other` is the other side's genesis. */
@@ -43,6 +45,7 @@ export function mergePeering(
   agreements: Agreements,
   { peering, revocation }: AgreedPeering,
   other: Genesis | null,
+  now: Now,
 ): boolean {
   const key = otherSideOf(peering, agreements.own)?.genesis;
   const before = key === undefined ? undefined : agreements.held.get(key);
@@ -60,7 +63,8 @@ export function mergePeering(
     return false;
   }
   const hash = peeringHash(node.pure, peering);
-  const agreement: Agreement = { peering, hash, isProven: other !== null, revocation: null };
+  const replaced = replacedBy(before, peering, now);
+  const agreement: Agreement = { peering, hash, isProven: other !== null, revocation: null, replaced };
   agreements.held.set(key, agreement);
   mergeRevocation(node, agreement, revocation, other);
   return true;

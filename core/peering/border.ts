@@ -34,6 +34,7 @@ import {
   type MergeContext,
 } from './cluster-directory.ts';
 import { otherSideOf, peeringHash } from './peering.ts';
+import { replacedBy } from './prices.ts';
 import type { ClusterRecord } from '../schema/border-documents.ts';
 import { genesisHash } from '../trust/genesis.ts';
 import {
@@ -52,7 +53,7 @@ import { because } from '../wording/reason.ts';
 export function startBorder(step: Step, border: Border): void {
   const { node, now } = step;
   const { agreements, directory, sessions } = border;
-  startAgreements(node, agreements);
+  startAgreements(node, agreements, now);
   listOwnCluster(node, directory, agreements.own, now);
   startSessions(node, sessions, now);
   for (const { peer, address } of node.config.seedBridges) sendRoute(step, peer, address);
@@ -75,8 +76,10 @@ export function replaceAgreements(step: Step, border: Border, partners: readonly
     );
     if (agreed === undefined) continue;
     const { peering, revocation } = agreed;
-    agreements.held.set(key, { peering, revocation, hash: peeringHash(node.pure, peering), isProven: true });
-    if (before.get(key)?.hash !== agreements.held.get(key)!.hash) forgetExports(border, key);
+    const hash = peeringHash(node.pure, peering);
+    const replaced = replacedBy(before.get(key), peering, now);
+    agreements.held.set(key, { peering, revocation, hash, isProven: true, replaced });
+    if (before.get(key)?.hash !== hash) forgetExports(border, key);
     directory.entries.set(key, { record, source: node.self, hops: 1, heardUs: now.monoUs, ageUs: 0 });
     for (const { peer, address } of record.bridges) sendRoute(step, peer, address);
   }
@@ -121,7 +124,7 @@ export function onPeering(step: Step, border: Border, envelope: Envelope<typeof 
   // Reject a peering with an unknown cluster, because its signatures cannot be verified yet.
   mark('peering-unknown', record === null);
   if (record === null) countRefusal(node, REFUSAL_MISPLACED);
-  else if (mergePeering(node, agreements, body, record.genesis)) {
+  else if (mergePeering(node, agreements, body, record.genesis, now)) {
     const agreement = agreements.held.get(key!)!;
     forgetExports(border, key!);
     // Notify the local bridges and the existing sessions. Other bridges get the peering when their session opens.

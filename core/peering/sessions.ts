@@ -40,6 +40,8 @@ const sessionShape = record({
   echoUs: integer,
   /** The smoothed round-trip time, or 0 if unknown. */
   rttUs: integer,
+  /** The version of the peering that the remote bridge last announced. */
+  peeringVersion: integer,
   exportsVersion: integer,
   /** The models that the remote bridge exports, filtered by the peering. */
   models: shared(list(name, MAX_MODELS)),
@@ -112,7 +114,7 @@ export function alignSessions(step: Step, border: Border): void {
 
 function createSession(peer: Peer, cluster: string, genesis: string, region: string): SessionState {
   const initial = { lastHeardUs: 0, isUp: false, echoUs: 0, rttUs: 0, exportsVersion: 0, models: [] };
-  return { peer, cluster, genesis, region, ...initial };
+  return { peer, cluster, genesis, region, peeringVersion: 0, ...initial };
 }
 
 export function onSessionsAlarm(step: Step, border: Border): void {
@@ -157,6 +159,7 @@ export function onSession(step: Step, border: Border, envelope: Envelope<typeof 
   }
   session.lastHeardUs = step.now.monoUs;
   session.echoUs = body.sentUs;
+  session.peeringVersion = body.peeringVersion;
   if (!session.isUp) {
     session.isUp = true;
     note(step, envelope, NOTE_SESSION_UP, session.peer);

@@ -9,7 +9,9 @@ import { indexNodesOf } from '../membership/members.ts';
 import { createSessions, isExportedTo, sessionsShape, sessionWith, setOffers } from '../peering/sessions.ts';
 import type { Envelope } from '../kernel/envelope.ts';
 import { ANSWER, FIND_OFFERS, type CROSS, type OFFERED } from '../schema/kinds.ts';
-import type { Node, Step } from './node.ts';
+import type { Answer, Cross } from '../schema/request-bodies.ts';
+import { isPriceHonoured } from '../peering/prices.ts';
+import type { AnsweredRequest, ExportError, Node, Step } from './node.ts';
 import { countRefusal, REFUSAL_REPLAYED, REFUSAL_UNPEERED } from '../base/refusals.ts';
 import { reply, send } from '../base/send.ts';
 import { integer, list, peer, record, shared, table, type Of } from '../kernel/shape.ts';
@@ -18,9 +20,9 @@ import { isRegionAllowed } from '../schema/regions.ts';
 import {
   NOT_READY,
   REJECTED_CROSSED,
-  REJECTED_DEBT,
   REJECTED_PEERING_LIMIT,
   REJECTED_PODS,
+  REJECTED_PRICE,
   REJECTED_REGION,
   REJECTED_UNEXPORTED,
   REJECTED_UNPEERED,
@@ -130,13 +132,10 @@ export function onCross(step: Step, bridge: Bridge, envelope: Envelope<typeof CR
     replyOutcome(step, envelope, refusalFor(node, REJECTED_PEERING_LIMIT, detail));
     return;
   }
-  if (isNew && isFromOutside) {
-    const cluster = sessionWith(bridge.sessions, from)!.genesis;
-    const error = node.hooks.findExportFault(step, cluster, priority);
-    if (error !== null) {
-      replyOutcome(step, envelope, refusalFor(node, REJECTED_DEBT, error));
-      return;
-    }
+  const error = isNew && isFromOutside ? findAccountError(step, bridge, from, cross) : null;
+  if (error !== null) {
+    replyOutcome(step, envelope, refusalFor(node, error.reason, error.detail));
+    return;
   }
 
   const searcher = isFromOutside ? bridge.inward : bridge.outward;
@@ -183,6 +182,20 @@ function findBorderError(
   return null;
 }
 
+/** Checks the price that another cluster's bridge names, and the state of the account with that cluster (R2-9). */
+function findAccountError(
+  step: Step,
+  { sessions, agreements }: Bridge,
+  from: Peer,
+  cross: Cross,
+): ExportError | null {
+  const { price = null, priority = null } = cross;
+  const cluster = sessionWith(sessions, from)!.genesis;
+  if (!isPriceHonoured(agreements.held.get(cluster)!, agreements.own, price, step.now))
+    return { reason: REJECTED_PRICE, detail: because('rejected-price') };
+  return step.node.hooks.findExportFault(step, cluster, priority);
+}
+
 /** A bridge sees the prompts that it forwards, so it needs a sufficient trust level for all but tests (R8.1-2). */
 function findTrustError(node: Node, now: Now, { minTrust }: RequestSpec): Outcome | null {
   // A departed bridge has not validated its attestations. It replies NOT_READY instead, so that the caller retries.
@@ -209,17 +222,43 @@ export function endCrossing(
   by: Peer = NOBODY,
 ): void {
   if (outcome === null) return;
+  if (outcome.answer !== null && isHeldBack(step, bridge, search, outcome.answer, by)) {
+    search.held = outcome.answer;
+    searcher.searches.deadlines.set(search.key, search.deadlineUs);
+  } else finish(step, bridge, searcher, search, outcome);
+}
+
+/** Reports a priced answer to the features. Returns true if one of them holds it back. */
+function isHeldBack(step: Step, bridge: Bridge, search: Search, answer: Answer, by: Peer): boolean {
+  const { price, scope, asker, path } = search;
+  if (price === null) return false;
+  const isServed = scope === SCOPE_INWARD;
+  // A leaving bridge finishes its open requests after its cluster has stopped listing it.
+  const cluster =
+    findClusterOf(bridge, isServed ? asker : by) ??
+    findPeeredNamed(bridge.agreements, isServed ? path[0] : answer.cluster);
+  return (
+    cluster !== null && step.node.hooks.holdsCrossing(step, search, answer, { cluster, isServed, price })
+  );
+}
+
+/** Relays another cluster's answer that a feature has held back, unless the request has already failed. */
+export function releaseCrossing(
+  step: Step,
+  { origin, originBoot, n }: Pick<AnsweredRequest, 'origin' | 'originBoot' | 'n'>,
+): void {
+  const bridge = step.node.bridge!;
+  const search = bridge.outward.searches.get(origin, originBoot, n);
+  if (search?.held)
+    finish(step, bridge, bridge.outward, search, { answer: search.held, refused: null, agent: null });
+}
+
+function finish(step: Step, bridge: Bridge, searcher: Searcher, search: Search, outcome: Outcome): void {
   closeSearch(step, searcher, search, outcome);
   if (searcher === bridge.inward) resumeWaiting(step, bridge, search.path[0]);
   // Refusals are not cached, so that the request can be retried.
-  if (outcome.answer === null) return;
-  cacheOutcome(bridge.answered, step.now, step.node.config.parameters, search, search.asker, outcome);
-  const isServed = searcher === bridge.inward;
-  // A leaving bridge finishes its open requests after its cluster has stopped listing it.
-  const cluster =
-    findClusterOf(bridge, isServed ? search.asker : by) ??
-    findPeeredNamed(bridge.agreements, isServed ? search.path[0] : outcome.answer.cluster);
-  if (cluster !== null) step.node.hooks.onCrossed(step, search, outcome.answer, { cluster, isServed });
+  if (outcome.answer !== null)
+    cacheOutcome(bridge.answered, step.now, step.node.config.parameters, search, search.asker, outcome);
 }
 
 /** Resends a cached answer, but only to the original caller or another bridge of the same cluster. */

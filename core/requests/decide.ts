@@ -16,6 +16,8 @@ import {
   REJECTED_BUSY,
   REJECTED_CROSSED,
   REJECTED_DEBT,
+  REJECTED_PRICE,
+  REJECTED_UNSETTLED,
   REJECTED_DRAINING,
   REJECTED_EJECTED,
   REJECTED_INELIGIBLE,
@@ -127,7 +129,14 @@ export function findRejection(
 }
 
 /** Reasons for which another cluster refuses a request even though its region is allowed. */
-const BORDER_REASONS = [REJECTED_DEBT, REJECTED_UNPEERED, REJECTED_UNEXPORTED, REJECTED_CROSSED];
+const BORDER_REASONS = [
+  REJECTED_DEBT,
+  REJECTED_UNPEERED,
+  REJECTED_UNEXPORTED,
+  REJECTED_CROSSED,
+  REJECTED_PRICE,
+  REJECTED_UNSETTLED,
+];
 
 /** Describes other clusters' refusals, for clients that do not show the list of rejections. Empty if there were none. */
 export function describeBorderRefusal(rejected: readonly RejectedCandidate[]): Reason {
@@ -140,7 +149,7 @@ export function errorOfRejections(rejected: readonly RejectedCandidate[]): Error
   const has = (...reasons: RejectionReason[]): boolean =>
     rejected.some(({ reason }) => reasons.includes(reason));
   if (has(REJECTED_BUSY, REJECTED_DRAINING, REJECTED_PEERING_LIMIT, REJECTED_NOT_SOONER)) return OVERLOADED;
-  if (has(REJECTED_RATE_LIMIT, REJECTED_AGENT_LIMIT)) return OVERLOADED;
+  if (has(REJECTED_RATE_LIMIT, REJECTED_AGENT_LIMIT, REJECTED_PRICE)) return OVERLOADED;
   if (has(REJECTED_UNREACHABLE)) return CLUSTER_UNREACHABLE;
   if (has(REJECTED_SILENT, REJECTED_REFUSED, REJECTED_ACCELERATOR, REJECTED_EJECTED)) return NO_CAPABLE_NODE;
   if (has(REJECTED_TRUST)) return TRUST_TOO_LOW;

@@ -3,7 +3,8 @@ import type { Peer } from '../kernel/peers.ts';
 import type { PodHooks } from '../pods/node.ts';
 import type { Outcome } from '../base/request-outcome.ts';
 import type { Priority } from '../schema/priority.ts';
-import type { Answer } from '../schema/request-bodies.ts';
+import type { RejectionReason } from '../schema/outcomes.ts';
+import type { Answer, CrossingPrice } from '../schema/request-bodies.ts';
 import type { RequestSpec } from '../schema/request-spec.ts';
 import type { Bridge } from './bridge.ts';
 import type { Gateway } from './gateway.ts';
@@ -26,12 +27,17 @@ export interface RequestHooks extends PodHooks {
   holdsAnswer(step: Step, request: AnsweredRequest, answer: Answer): boolean;
   /** Called when a gateway sends an answer to the user. */
   onAnswer(step: Step, request: AnsweredRequest, answer: Answer): void;
-  /** Called when a bridge relays an answer across the border, in either direction. */
-  onCrossed(step: Step, request: AnsweredRequest, answer: Answer, crossed: CrossClusterAnswer): void;
+  /** Called when a bridge has a priced answer to relay. Returning true holds the answer back until `releaseCrossing`. */
+  holdsCrossing(step: Step, request: AnsweredRequest, answer: Answer, crossed: CrossClusterAnswer): boolean;
   /** Returns true if the peered cluster with this genesis hash has demoted `bridge`, one of that cluster's own bridges. */
   isReportedDemoted(node: Node, cluster: string, bridge: Peer): boolean;
-  /** Explains why a peered cluster is not served because of its debt, or returns null. Bridges report it as REJECTED_DEBT. */
-  findExportFault(step: Step, cluster: string, priority: Priority | null): Reason | null;
+  /** Explains why the account with a peered cluster allows no further request, or returns null. */
+  findExportFault(step: Step, cluster: string, priority: Priority | null): ExportError | null;
+}
+
+export interface ExportError {
+  readonly reason: RejectionReason;
+  readonly detail: Reason;
 }
 
 export interface CrossClusterAnswer {
@@ -39,6 +45,7 @@ export interface CrossClusterAnswer {
   readonly cluster: string;
   /** True if this cluster computed the answer for the other one. */
   readonly isServed: boolean;
+  readonly price: CrossingPrice;
 }
 
 export interface AnsweredRequest {

@@ -25,6 +25,7 @@ import { createHistory, historyShape } from './history.ts';
 import { STAGES } from '../schema/outcomes.ts';
 import { createIndexCache, indexCacheShape } from './index-cache.ts';
 import { priorityShape } from '../schema/priority.ts';
+import { crossingPriceShape } from '../schema/request-bodies.ts';
 import { pauseLimitUs, requestSpecShape } from '../schema/request-spec.ts';
 
 /** The scope of a search. A gateway's covers all stages, and a bridge's goes either out of its cluster or into it. */
@@ -104,6 +105,8 @@ export const searchShape = record({
   bridges: shared(list(peer, kinds.MAX_BRIDGES)),
   rejected: list(kinds.rejectedCandidateShape, kinds.MAX_REJECTED),
   priority: optional(priorityShape),
+  /** At a bridge, the price that the two clusters will record for the answer (R2-9). Null if it is free. */
+  price: optional(shared(crossingPriceShape)),
   /** The answer, while a feature holds it back. */
   held: optional(shared(kinds.answerBody)),
   stream: optional(streamShape),

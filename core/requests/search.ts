@@ -83,7 +83,7 @@ export function openSearch(
   want: RequestSpec,
   path: readonly string[],
   plan: Plan | null = null,
-  offer: Pick<kinds.Cross, 'waitUs' | 'withinUs'> | null = null,
+  offer: Pick<kinds.Cross, 'waitUs' | 'withinUs' | 'price'> | null = null,
   priority: Priority | null = null,
 ): Outcome | null {
   const { node, now } = step;
@@ -141,6 +141,7 @@ export function openSearch(
     bridges: [],
     rejected: [],
     priority,
+    price: offer?.price ?? null,
     held: null,
     stream: null,
     isCancelled: null,

@@ -4,6 +4,7 @@ import type { Now } from '../kernel/time.ts';
 import { isNonMember, membersOf, memberStateOf } from '../membership/members.ts';
 import { DEAD, isLiveState, LEFT } from '../membership/member.ts';
 import { isPathDoubtful } from '../membership/paths.ts';
+import { choosePrice } from '../peering/prices.ts';
 import { memoryOf } from '../models/registry.ts';
 import {
   AGENT,
@@ -305,7 +306,7 @@ function askCluster(step: Step, searcher: Searcher, search: Search): boolean {
     router !== undefined && mayAttempt(node, searcher, search)
       ? (all: readonly ClusterOption[]) => router.chooseCluster(search, all, node.random)
       : undefined;
-  const { sessions } = node.bridge!;
+  const { sessions, agreements } = node.bridge!;
   const { session, rejected } = chooseCrossing(
     node,
     sessions,
@@ -317,6 +318,8 @@ function askCluster(step: Step, searcher: Searcher, search: Search): boolean {
   reject(search, rejected);
   if (session === null) return false;
 
+  const { genesis, peeringVersion } = session;
+  search.price = choosePrice(agreements.held.get(genesis)!, genesis, peeringVersion, now);
   // The remote cluster must be faster by more than the round trip to it.
   const lessTrip = (us: number): number | null => (us > 0 ? Math.max(1, us - session.rttUs) : null);
   const body: Cross = {
@@ -325,6 +328,7 @@ function askCluster(step: Step, searcher: Searcher, search: Search): boolean {
     waitUs: lessTrip(waitUs),
     priority,
     withinUs: lessTrip(withinUs),
+    price: search.price,
   };
   return ask(step, searcher, search, session.peer, CROSS, body);
 }

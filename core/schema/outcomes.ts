@@ -88,6 +88,8 @@ export const REJECTION_CODES = [
   'rejected-pod-data',
   'rejected-rate-limit',
   'rejected-agent-limit',
+  'rejected-price',
+  'rejected-unsettled',
 ] as const;
 export const REJECTION_REASONS = REJECTION_CODES.map((code) => explain(because(code)));
 
@@ -116,6 +118,8 @@ export const REJECTED_INELIGIBLE = 20;
 export const REJECTED_PODS = 21;
 export const REJECTED_RATE_LIMIT = 22;
 export const REJECTED_AGENT_LIMIT = 23;
+export const REJECTED_PRICE = 24;
+export const REJECTED_UNSETTLED = 25;
 
 /** The routing stages, in the order in which they are tried. */
 export const STAGES = ['local', 'cluster', 'federation'] as const;

@@ -38,6 +38,10 @@ export const findBody = record({
 });
 export type Find = Readonly<Of<typeof findBody>>;
 
+/** The price of 1,000 tokens that one cluster computes for another, in millionths of the currency. */
+export const crossingPriceShape = record({ currency: text(8), micros: integer });
+export type CrossingPrice = Readonly<Of<typeof crossingPriceShape>>;
+
 export const crossBody = record({
   want: requestSpecShape,
   path: list(name, 8),
@@ -46,8 +50,10 @@ export const crossBody = record({
   priority: trailingField(priorityShape),
   /** For spillover, the completion time to beat. */
   withinUs: trailingField(integer),
+  /** The price that the calling cluster will pay (R2-9). Null within a cluster, and if the request is free. */
+  price: trailingField(crossingPriceShape),
 });
-export type Cross = WithOptional<Of<typeof crossBody>, 'priority' | 'withinUs'>;
+export type Cross = WithOptional<Of<typeof crossBody>, 'priority' | 'withinUs' | 'price'>;
 
 export const candidateShape = record({
   peer,

@@ -15,7 +15,7 @@ import {
   ENTRY_TERMS,
   type LedgerDocument,
 } from './documents.ts';
-import { remittanceTermsShape, statementTermsShape } from './settlement-documents.ts';
+import { batchTermsShape, remittanceTermsShape, statementTermsShape } from './settlement-documents.ts';
 import { findEarlierName } from '../../../migrations/records/ledger.ts';
 
 /** Returns a document's name: the hash that is signed. */
@@ -26,6 +26,7 @@ export const nameOf = createDocumentNamer({
   spending: spendingTermsShape,
   voucher: voucherTermsShape,
   use: usageTermsShape,
+  crossings: batchTermsShape,
   statement: statementTermsShape,
   remittance: remittanceTermsShape,
 });

@@ -1,70 +1,103 @@
-import type { Now } from '../../kernel/time.ts';
+/** Overdue debts between clusters, and the limit on service that follows them (R2-9). */
+import { NOTE_LIMITED, NOTE_REMINDED } from '../../schema/notes.ts';
 import type { Parameters } from '../../schema/parameters.ts';
-import { WALL_SKEW_BOUND_US } from '../../schema/request-spec.ts';
+import { because } from '../../wording/reason.ts';
 import { endOfMonth } from '../billing/calendar.ts';
 import { minorUnitOf } from '../billing/currencies.ts';
-import type { Arrears, Remittance, Statement } from '../ledger/settlement-documents.ts';
-import { unsettledOf, type AccountState } from './state.ts';
+import type { Arrears, Statement } from '../ledger/settlement-documents.ts';
+import { noteMoney } from './notes.ts';
+import { isOwnLeft } from './parties.ts';
+import { listPayments, sumReceived } from './payments.ts';
+import type { AccountState, SettlementStep } from './state.ts';
+import { CLAIM_STATEMENTS, listUnsettled, type UnsettledCrossing } from './unsettled.ts';
 
 /** Number of recent statements whose volume determines the tolerated debt. */
 export const RECENT_STATEMENTS = 12;
+/** The other cluster is held responsible for a missing statement after this many of `overdueRounds`. */
+const STALLING_ROUNDS = 8;
 
-/** Returns the amount that `right` owes `left` under a statement. It is negative if `left` owes `right`. */
-export function debtOf({ leftMicros, rightMicros }: Statement): number {
-  return leftMicros - rightMicros;
+/** An amount owed, and the time from which the debtor could pay it. */
+interface Debt {
+  readonly endUs: number;
+  readonly micros: number;
 }
 
-/** Returns the unpaid part of a statement's debt, with the same sign as `debtOf`. */
-function unpaidOf(statement: Statement, remittance: Remittance | undefined): number {
-  const debt = debtOf(statement);
-  return debt - Math.sign(debt) * (remittance?.micros ?? 0);
+/** Recomputes the other cluster's arrears and whether it is limited to lifeline requests. */
+export function updateArrears(step: SettlementStep, held: AccountState): void {
+  const wasLimited = held.isLimited;
+  held.arrears = findArrears(step, held);
+  held.isLimited = held.arrears !== null && step.now.wallUs >= held.arrears.limitedWallUs;
+  if (held.isLimited && !wasLimited)
+    noteMoney(step, held, NOTE_LIMITED, held.arrears!.micros, because('overdue'));
+}
+
+/** Records the other cluster's notice of this cluster's arrears. Null means that there are none. */
+export function onArrearsNotice(step: SettlementStep, held: AccountState, notice: Arrears | null): void {
+  if (notice !== null && held.notice === null)
+    noteMoney(step, held, NOTE_REMINDED, notice.micros, because('overdue'));
+  held.notice = notice;
+}
+
+/** Returns the other cluster's arrears, or null. Whatever this cluster owes it counts as a payment. */
+function findArrears(step: SettlementStep, held: AccountState): Arrears | null {
+  const { node, now } = step;
+  const { account, statements, writing } = held;
+  const { parameters } = node.config;
+  const isLeft = isOwnLeft(node, account);
+  const givenOf = ({ leftMicros, rightMicros }: Statement): number => (isLeft ? leftMicros : rightMicros);
+  const takenOf = ({ leftMicros, rightMicros }: Statement): number => (isLeft ? rightMicros : leftMicros);
+  const owed: Debt[] = [];
+  let ownDebt = 0;
+  // The debtor may not have a statement that is not yet on this bridge's disk.
+  for (const statement of writing > 0 ? statements.slice(0, -1) : statements) {
+    const micros = givenOf(statement) - takenOf(statement);
+    if (micros > 0) owed.push({ endUs: payableSinceUs(parameters, statement), micros });
+    else ownDebt -= micros;
+  }
+  const payments = listPayments(held);
+  const credit = sumReceived(payments, isLeft) + Math.max(0, ownDebt - sumReceived(payments, !isLeft));
+  const given = listUnsettled(held).filter((crossing) => crossing.isLeft === isLeft);
+  const served =
+    statements.slice(-RECENT_STATEMENTS).reduce((sum, one) => sum + givenOf(one), 0) +
+    given.reduce((sum, { signed, unsignedMicros }) => sum + (signed?.micros ?? 0) + unsignedMicros, 0);
+  const debts = [{ endUs: -Infinity, micros: -credit }, ...owed, ...findUnsettledDebts(step, held, given)];
+  return arrearsOf(debts, served, account.currency, parameters, now.wallUs);
+}
+
+/** A statement is issued in the month after its period. The bound keeps a debtor from postdating it. */
+function payableSinceUs(parameters: Parameters, { wallUs, issuedWallUs }: Statement): number {
+  return Math.min(Math.max(wallUs, issuedWallUs ?? 0), endOfMonth(parameters, wallUs + 1));
 }
 
 /**
- * Returns the end of the last period in which an entry may be billed without a dispute. Because of network delay and
- * clock skew, the other cluster may date an answer from the end of a month in the next one. The margin is at most a
- * tenth of a shortened month, so that most disputed entries still fall due before they expire.
+ * Returns the parts of the unsettled service that count towards arrears. Without them, a cluster that signs nothing would be
+ * served for free. They are the claims that it has not signed for a closed period, the entries that it keeps out of the
+ * statements, and everything while it signs no statement.
  */
-function latestPeriodEndUs(parameters: Parameters, wallUs: number): number {
-  const { billingMonthUs } = parameters;
-  const mostUs = billingMonthUs === 0 ? Infinity : Math.floor(billingMonthUs / 10);
-  return endOfMonth(parameters, wallUs + Math.min(WALL_SKEW_BOUND_US, mostUs));
-}
-
-/**
- * Returns the other cluster's arrears, or null. Service that the other cluster has not acknowledged also counts,
- * because otherwise a cluster that signs no statements would be served for free indefinitely. It falls due only while
- * the clusters are in contact, because they cannot sign a statement while their peering waits for an upgrade (R5.2-6).
- */
-export function findArrears(
+function findUnsettledDebts(
+  { node, now }: SettlementStep,
   held: AccountState,
-  own: string,
-  parameters: Parameters,
-  { wallUs }: Now,
-): Arrears | null {
-  const { account, statements, remittances } = held;
-  const isLeft = own === account.left;
-  /** Amounts owed, each dated at the end of its billing period. */
-  const owed: { readonly endUs: number; readonly micros: number }[] = [];
-  let served = 0;
-  for (const statement of statements) {
-    const { number, leftMicros, rightMicros } = statement;
-    if (number > statements.length - RECENT_STATEMENTS) served += isLeft ? leftMicros : rightMicros;
-    const unpaid = unpaidOf(statement, remittances.get(number));
-    if (unpaid !== 0) owed.push({ endUs: statement.wallUs, micros: isLeft ? unpaid : -unpaid });
-  }
-  for (const entry of unsettledOf(held).entries.values()) {
-    if (entry.isLeft !== isLeft) continue;
-    served += entry.micros;
-    const endUs = latestPeriodEndUs(parameters, entry.wallUs);
-    if (endUs + parameters.debtDueUs <= held.contactWallUs) owed.push({ endUs, micros: entry.micros });
-  }
-  return arrearsOf(owed, served, account.currency, parameters, wallUs);
+  given: readonly UnsettledCrossing[],
+): Debt[] {
+  const { statements, overdueRounds } = held;
+  const endOf = (back: number): number => statements.at(-back)?.wallUs ?? -1;
+  const isOmitted = ({ signed, wallUs }: UnsettledCrossing): boolean => signed !== null && wallUs <= endOf(2);
+  held.omittedSinceWallUs = given.some(isOmitted) ? (held.omittedSinceWallUs ?? now.wallUs) : null;
+  // Entries that have only just arrived, e.g. from a bridge that was down, get one more statement.
+  const isWithholding = (statements.at(-1)?.issuedWallUs ?? 0) > (held.omittedSinceWallUs ?? Infinity);
+  return given.flatMap((crossing) => {
+    const { wallUs, signed, unsignedMicros } = crossing;
+    if (wallUs < endOf(CLAIM_STATEMENTS)) return [];
+    const endUs = endOfMonth(node.config.parameters, wallUs);
+    if (overdueRounds >= STALLING_ROUNDS || (isWithholding && isOmitted(crossing)))
+      return [{ endUs, micros: (signed?.micros ?? 0) + unsignedMicros }];
+    return wallUs <= endOf(1) ? [{ endUs, micros: unsignedMicros }] : [];
+  });
 }
 
 /** Returns the arrears among dated debts, or null. `served` is the price of the recent service. It sorts `owed`. */
 export function arrearsOf(
-  owed: { readonly endUs: number; readonly micros: number }[],
+  owed: Debt[],
   served: number,
   currency: string,
   { debtDueUs, debtNoticeUs, debtToleratedPpm }: Parameters,

@@ -1,14 +1,25 @@
+/** The bridges and operators of an account's two clusters: who they are, how to reach them, and whose signature counts. */
+import { hashDocument } from '../../kernel/document-codec.ts';
 import type { Peer } from '../../kernel/peers.ts';
+import { peer as peerShape, record } from '../../kernel/shape.ts';
 import type { Node } from '../../feature/node.ts';
+import { sendRoute, sessionWith } from '../../peering/sessions.ts';
 import type { Genesis } from '../../schema/admission-documents.ts';
-import { termsOf } from '../../trust/genesis.ts';
+import { isRemoved, termsOf } from '../../trust/genesis.ts';
+import { documentId } from '../ledger/documents.ts';
 import { nameOf } from '../ledger/names.ts';
-import type { Account, Remittance, Statement } from '../ledger/settlement-documents.ts';
+import type { Account, Statement } from '../ledger/settlement-documents.ts';
 import type { AccountState, SettlementStep } from './state.ts';
 import { isOperatorInOffice } from '../../trust/authority.ts';
-import { because, type Reason } from '../../wording/reason.ts';
 
-/** Access control and signature checks for accounts between clusters. */
+export function isOwnLeft({ bridge }: Node, { left }: Account): boolean {
+  return bridge!.agreements.own === left;
+}
+
+/** Returns the genesis hash of the account's other cluster. */
+export function counterpartyOf(node: Node, account: Account): string {
+  return isOwnLeft(node, account) ? account.right : account.left;
+}
 
 function recordOf({ bridge }: Node, cluster: string) {
   return bridge!.directory.entries.get(cluster)?.record;
@@ -67,34 +78,56 @@ export function isSignedByBoth(
   const name = nameOf(node.pure, 'statement', statement);
   if (signatures.length < 2 || !signatures.every((one) => node.pure.verify(one.bridge, name, one.signature)))
     return false;
-  const { bridge } = signatures[node.bridge!.agreements.own === held.account.left ? 0 : 1];
-  if (isOwnBridge(step, from) || isOwnBridge(step, bridge)) return true;
+  const { bridge } = signatures[isOwnLeft(node, held.account) ? 0 : 1];
   // A former bridge's key may be stolen, so it cannot sign for a later period, or change the chain behind one.
   const wallUs = Math.max(statement.wallUs, held.statements.at(-1)?.wallUs ?? 0);
-  const { formerBridges = [] } = node.config;
-  return formerBridges.some((former) => former.bridge === bridge && wallUs <= former.untilWallUs);
+  return isOwnBridge(step, from) || isOwnSigner(step, bridge, wallUs);
 }
 
-/** Validates a remittance. Returns the error, or null. */
-export function findRemittanceError(
-  { node }: SettlementStep,
-  statements: readonly Statement[],
-  remittance: Remittance,
-): Reason | null {
-  const { left, right, number, micros, operator, signature } = remittance;
-  const statement = statements[number - 1];
-  if (statement === undefined) return because('unknown-statement');
-  const { leftMicros, rightMicros } = statement;
-  const owed = Math.abs(leftMicros - rightMicros);
-  if (owed === 0) return because('nothing-owed');
-  const least = (remittance.revision ?? 0) > 0 ? 0 : 1;
-  if (micros < least || micros > owed) return because('amount-mismatch', owed, micros);
-  if (!isOperatorOf(node, leftMicros > rightMicros ? left : right, operator)) return because('creditor-only');
-  const isSigned = node.pure.verify(operator, nameOf(node.pure, 'remittance', remittance), signature);
-  return isSigned ? null : because('operator-unsigned');
+/** Returns true for a bridge of this cluster, and for a former one that was still listed at `wallUs`. */
+export function isOwnSigner(step: SettlementStep, bridge: Peer, wallUs: number): boolean {
+  const { formerBridges = [] } = step.node.config;
+  return (
+    isOwnBridge(step, bridge) ||
+    formerBridges.some((former) => former.bridge === bridge && wallUs <= former.untilWallUs)
+  );
 }
 
-export function counterpartyName(node: Node, { left, right }: Account): string {
-  const other = node.bridge!.agreements.own === left ? right : left;
+/** Returns true for a bridge that this cluster has removed. The record lists it until operators sign a new one. */
+export function isRemovedBridge({ node }: SettlementStep, bridge: Peer): boolean {
+  return isRemoved(node.config.genesis, bridge);
+}
+
+/** A partner's record arrives without its removed bridges. */
+function bridgesOf(step: SettlementStep, cluster: string): Peer[] {
+  const listed = recordOf(step.node, cluster)?.bridges ?? [];
+  return listed.map(({ peer }) => peer).filter((bridge) => !isRemovedBridge(step, bridge));
+}
+
+/** Returns the bridges of both clusters, except this one. */
+export function otherBridgesOf(step: SettlementStep, { left, right }: Account): Peer[] {
+  return [...bridgesOf(step, left), ...bridgesOf(step, right)].filter((bridge) => bridge !== step.node.self);
+}
+
+const placeShape = record({ left: documentId, right: documentId, bridge: peerShape });
+
+/** Returns a cluster's bridges in the order in which they try to sign the account's statements. */
+export function rankBridges(step: SettlementStep, { left, right }: Account, cluster: string): Peer[] {
+  return bridgesOf(step, cluster)
+    .map((bridge) => ({ bridge, place: hashDocument(step.node.pure, placeShape, { left, right, bridge }) }))
+    .sort((one, other) => (one.place < other.place ? -1 : 1))
+    .map(({ bridge }) => bridge);
+}
+
+/** After a peering ends there is no session with the other bridge, so the driver needs its address again. */
+export function reach(step: SettlementStep, account: Account, to: Peer): void {
+  const { node } = step;
+  if (sessionWith(node.bridge!.sessions, to) !== null) return;
+  const found = recordOf(node, counterpartyOf(node, account))?.bridges.find(({ peer }) => peer === to);
+  if (found !== undefined) sendRoute(step, to, found.address);
+}
+
+export function counterpartyName(node: Node, account: Account): string {
+  const other = counterpartyOf(node, account);
   return recordOf(node, other)?.genesis.cluster ?? other.slice(0, 8);
 }

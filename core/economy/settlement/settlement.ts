@@ -1,43 +1,41 @@
-import { check } from '../../kernel/check.ts';
+/**
+ * Settlement between clusters (R2-9, R2-10).
+ *
+ * Bridges record each priced answer as an entry (`crossings.ts`), store the entries in batches (`batches.ts`), and copy
+ * them to all bridges of both clusters (`copies.ts`, `sync.ts`). After each period (`periods.ts`), two bridges sign a
+ * statement of the entries that their debtor has signed (`unsettled.ts`, `reconciliation.ts`, `statements.ts`). Creditors
+ * confirm payments (`remittances.ts`, `payments.ts`), and limit the service of a cluster that does not pay (`arrears.ts`).
+ */
 import type { Envelope } from '../../kernel/envelope.ts';
-import { sampleSlice } from '../../kernel/rng.ts';
 import { NEVER_US, SECOND_US } from '../../kernel/time.ts';
 import type { Feature } from '../../feature/feature.ts';
 import { countRefusal, REFUSAL_MISPLACED, REFUSAL_UNPEERED } from '../../base/refusals.ts';
 import { peeredKeys, type Agreements } from '../../peering/agreements.ts';
+import type { ExportError } from '../../requests/node.ts';
 import { CONTROL, REPLICATION } from '../../schema/message-classes.ts';
-import { LIFELINE } from '../../schema/priority.ts';
-import {
-  submitRemittance,
-  onArrearsNotice,
-  updateArrears,
-  REMITTANCE,
-  REMITTANCE_RESULT,
-  remittanceResultShape,
-  acceptRemittance,
-} from './remittances.ts';
-import {
-  flushEntries,
-  sendEntries,
-  syncEntriesWith,
-  onEntriesSync,
-  ENTRIES,
-  ENTRIES_SYNC,
-  ENTRIES_ACK,
-  entriesSyncShape,
-  entriesAckShape,
-  entriesShape,
-  recordCrossing,
-  onEntriesAck,
-  openAccount,
-  onEntries,
-  writeEntries,
-  type Entries,
-  type EntriesSync,
-  type EntriesAck,
-} from './crossings.ts';
-import { onStatement, nextPeriodUs, onSigned, reconcile, onPage } from './reconciliation.ts';
+import { REJECTED_DEBT, REJECTED_UNSETTLED } from '../../schema/outcomes.ts';
+import { LIFELINE, type Priority } from '../../schema/priority.ts';
+import { genesisHash } from '../../trust/genesis.ts';
+import { because } from '../../wording/reason.ts';
 import { remittanceShape, type Account, type Remittance } from '../ledger/settlement-documents.ts';
+import { onArrearsNotice, updateArrears } from './arrears.ts';
+import { onBatchWritten, putBatch } from './batches.ts';
+import {
+  acknowledgeBatch,
+  batchCopyShape,
+  countBatches,
+  ENTRIES,
+  ENTRIES_ACK,
+  entriesAckShape,
+  onBatchCopy,
+  onBatchSigned,
+  onEntriesAck,
+  sendCopies,
+  type BatchCopy,
+  type EntriesAck,
+} from './copies.ts';
+import { forgetFailedAnswers, recordCrossing } from './crossings.ts';
+import { handOverAccounts, settlementHoldings } from './handover.ts';
 import {
   SETTLEMENT_QUERY,
   SETTLEMENT_PAGE,
@@ -46,31 +44,48 @@ import {
   settlementPageShape,
   settlementStatusShape,
   sendStatus,
-  broadcastStatus,
-  sendToPeerCluster,
   sendPage,
   type SettlementQuery,
   type SettlementPage,
   type SettlementStatus,
 } from './messages.ts';
-import { handOverAccounts, settlementHoldings } from './handover.ts';
-import { isOwnBridge, isParty, mayRead } from './parties.ts';
+import { counterpartyOf, isOwnBridge, isParty, mayRead, otherBridgesOf } from './parties.ts';
+import { keyOfRemittance } from './payments.ts';
+import { nextPeriodUs, reviewPeriod } from './periods.ts';
+import { onStatement, onStatementSigned, reconcile, onPage } from './reconciliation.ts';
+import {
+  confirmRemittance,
+  onRemittanceCopies,
+  REMITTANCE,
+  REMITTANCE_COPIES,
+  REMITTANCE_RESULT,
+  remittanceCopiesShape,
+  remittanceResultShape,
+  submitRemittance,
+  type RemittanceCopies,
+} from './remittances.ts';
 import {
   accountBetween,
   accountsOf,
-  settlementRecordShape,
   keyOf,
-  rankBridges,
+  MAX_BATCHES,
+  openAccount,
+  settlementRecordShape,
   settlementShape,
-  unsettledOf,
   type AccountState,
   type SettlementRecord,
   type Settlement,
   type SettlementStep,
 } from './state.ts';
 import { dropIncomplete } from './statements.ts';
-import { because } from '../../wording/reason.ts';
-import { isSessionLive } from '../../peering/sessions.ts';
+import {
+  ACCOUNT_SYNC,
+  accountSyncShape,
+  isCaughtUp,
+  onAccountSync,
+  syncWith,
+  type AccountSync,
+} from './sync.ts';
 
 /** Polling interval while work is pending. ROUND_US is the anti-entropy interval. */
 const STEP_US = SECOND_US;
@@ -101,7 +116,6 @@ declare module '../../feature/node.ts' {
   }
 }
 
-/** The settlement feature: each answer served between two clusters is settled at most once (R2-9). */
 export const settlement: Feature<Settlement, SettlementRecord> = {
   name: 'settlement',
   state: settlementShape,
@@ -112,13 +126,13 @@ export const settlement: Feature<Settlement, SettlementRecord> = {
       operation: 'crossings',
       direction: 'bridge → bridge',
       section: 'R2-10',
-      body: entriesShape,
+      body: batchCopyShape,
       class: REPLICATION,
-      costUs: 100,
-      sentBy: 'members',
-      on(step, entries: Entries, envelope) {
-        const held = findAccountState(step, entries.account, envelope);
-        if (held !== null) onEntries(step, held, entries, envelope.from);
+      costUs: 200,
+      sentBy: 'anybody',
+      on(step, copy: BatchCopy, envelope) {
+        const held = findAccountState(step, copy.batch.account, envelope);
+        if (held !== null) onBatchCopy(step, held, copy, envelope.from);
       },
     },
     {
@@ -129,25 +143,25 @@ export const settlement: Feature<Settlement, SettlementRecord> = {
       body: entriesAckShape,
       class: REPLICATION,
       costUs: 10,
-      sentBy: 'members',
+      sentBy: 'anybody',
       on(step, { account, kept }: EntriesAck, envelope) {
         const held = findAccountState(step, account, envelope);
-        if (held !== null) onEntriesAck(held, kept, envelope.from);
+        if (held !== null) onEntriesAck(step, held, kept, envelope.from);
       },
     },
     {
-      kind: ENTRIES_SYNC,
+      kind: ACCOUNT_SYNC,
       operation: 'crossings',
       direction: 'bridge → bridge',
       section: 'R2-10',
-      body: entriesSyncShape,
+      body: accountSyncShape,
       class: REPLICATION,
       costUs: 100,
-      sentBy: 'members',
-      on(step, compared: EntriesSync, envelope) {
-        const held = findAccountState(step, compared.account, envelope);
+      sentBy: 'anybody',
+      on(step, sync: AccountSync, envelope) {
+        const held = findAccountState(step, sync.account, envelope);
         if (held === null) return;
-        onEntriesSync(step, held, compared, envelope.from);
+        onAccountSync(step, held, sync, envelope.from);
         runDueWork(step);
       },
     },
@@ -160,11 +174,10 @@ export const settlement: Feature<Settlement, SettlementRecord> = {
       class: REPLICATION,
       costUs: 200,
       sentBy: 'anybody',
-      on(step, { account, statement, remittances, arrears }: SettlementStatus, envelope) {
+      on(step, { account, statement, arrears }: SettlementStatus, envelope) {
         const held = findAccountState(step, account, envelope);
         if (held === null) return;
         if (statement !== null) onStatement(step, held, statement, envelope.from);
-        for (const remittance of remittances) acceptRemittance(step, held, remittance);
         if (!isOwnBridge(step, envelope.from)) onArrearsNotice(step, held, arrears);
         runDueWork(step);
       },
@@ -180,9 +193,12 @@ export const settlement: Feature<Settlement, SettlementRecord> = {
       sentBy: 'anybody',
       on(step, asked: SettlementQuery, envelope) {
         const { node, state } = step;
-        const isBridge = node.bridge !== null;
-        if (!isBridge || !mayRead(step, asked.account, envelope.from)) countRefusal(node, REFUSAL_UNPEERED);
-        else sendPage(step, state?.accounts.get(keyOf(asked.account)), asked, envelope);
+        const held = state?.accounts.get(keyOf(asked.account));
+        if (node.bridge === null || !mayRead(step, asked.account, envelope.from))
+          countRefusal(node, REFUSAL_UNPEERED);
+        // A bridge that is catching up would close the period without some of its entries.
+        else if (asked.number > 0 || (held !== undefined && isCaughtUp(held)))
+          sendPage(step, held, asked, envelope);
       },
     },
     {
@@ -198,7 +214,6 @@ export const settlement: Feature<Settlement, SettlementRecord> = {
         const held = findAccountState(step, page.account, envelope);
         if (held === null) return;
         onPage(step, held, page, envelope.from);
-        if (page.remittance !== null) acceptRemittance(step, held, page.remittance);
         runDueWork(step);
       },
     },
@@ -212,7 +227,21 @@ export const settlement: Feature<Settlement, SettlementRecord> = {
       costUs: 200,
       sentBy: 'anybody',
       on(step, remittance: Remittance, envelope) {
-        step.reply(envelope, REMITTANCE_RESULT, { fault: submitRemittance(step, remittance) ?? '' });
+        submitRemittance(step, remittance, envelope);
+      },
+    },
+    {
+      kind: REMITTANCE_COPIES,
+      operation: 'remittances',
+      direction: 'bridge → bridge',
+      section: 'R2-9',
+      body: remittanceCopiesShape,
+      class: REPLICATION,
+      costUs: 200,
+      sentBy: 'anybody',
+      on(step, copies: RemittanceCopies, envelope) {
+        const held = findAccountState(step, copies.account, envelope);
+        if (held !== null) onRemittanceCopies(step, held, copies);
       },
     },
     {
@@ -228,45 +257,62 @@ export const settlement: Feature<Settlement, SettlementRecord> = {
   onRestored: restore,
   onReady: resume,
   onLeaving: handOverAccounts,
-  onStopping: flushEntries,
   holdings: settlementHoldings,
   nextWakeUs: ({ nextUs }) => nextUs,
   onWake: runDueWork,
   onKept(step, n, isKept) {
-    const { state } = step;
-    if (state === null || !isKept) return;
-    const copied = state.copying.get(n);
-    state.copying.delete(n);
-    if (copied !== undefined)
-      step.send(ENTRIES_ACK, copied.to, { account: copied.account, kept: copied.kept });
-    for (const held of accountsOf(state)) {
-      if (held.writing !== n) continue;
-      held.writing = 0;
-      broadcastStatus(step, held);
+    if (step.state === null || !isKept) return;
+    confirmRemittance(step, n);
+    for (const held of accountsOf(step.state)) {
+      const batch = onBatchWritten(step, held, n);
+      if (batch !== null) acknowledgeBatch(step, held, batch);
+      if (held.writing === n) announceStatement(step, held);
     }
   },
   onSigned(step, n, signature) {
-    onSigned(step, n, signature);
+    onBatchSigned(step, n, signature);
+    onStatementSigned(step, n, signature);
     runDueWork(step);
   },
-  onCrossed: recordCrossing,
-  findExportError({ state }, cluster, priority) {
-    if (state === null || priority === LIFELINE) return null;
-    for (const { account, isLimited } of state.accounts.values())
-      if (isLimited && [account.left, account.right].includes(cluster)) return because('unpaid-bills');
-    return null;
-  },
+  holdsCrossing: recordCrossing,
+  findExportError,
 };
 
+function findExportError(
+  { node, state }: SettlementStep,
+  cluster: string,
+  priority: Priority | null,
+): ExportError | null {
+  const accounts =
+    state === null
+      ? []
+      : accountsOf(state).filter(({ account }) => counterpartyOf(node, account) === cluster);
+  if (priority !== LIFELINE && accounts.some(({ isLimited }) => isLimited))
+    return { reason: REJECTED_DEBT, detail: because('unpaid-bills') };
+  const isFull = (held: AccountState): boolean =>
+    Math.max(countBatches(held, true), countBatches(held, false)) >= MAX_BATCHES;
+  return accounts.some(isFull) ? { reason: REJECTED_UNSETTLED, detail: because('rejected-unsettled') } : null;
+}
+
+function announceStatement(step: SettlementStep, held: AccountState): void {
+  held.writing = 0;
+  updateArrears(step, held);
+  for (const to of otherBridgesOf(step, held.account)) sendStatus(step, held, to);
+}
+
 function restore(step: SettlementStep, _: string, kept: SettlementRecord): void {
+  const { node } = step;
   // The node may have lost its bridge role since it stored this record.
-  if (step.node.bridge === null) return;
-  const { account, batch, page, remittance, statement } = kept;
+  if (node.bridge === null) return;
+  const { account, batch, batchSignature: signature, page, remittance, statement } = kept;
   const held = openAccount(step, account);
-  if (batch !== null) held.batches.set(batch.name, batch.entries);
+  if (batch !== null) {
+    const isByLeft = (genesisHash(node.pure, node.config.genesis) === account.left) === (signature === null);
+    putBatch(held, { ...batch, isByLeft, signature }).storedCount = batch.entries.length;
+  }
   if (page !== null)
     held.settled.set(page.statement, [...(held.settled.get(page.statement) ?? []), page.items]);
-  if (remittance !== null) held.remittances.set(remittance.number, remittance);
+  if (remittance !== null) held.remittances.set(keyOfRemittance(node.pure, remittance), remittance);
   if (statement?.number === held.statements.length + 1) held.statements = [...held.statements, statement];
 }
 
@@ -279,11 +325,7 @@ function resume(step: SettlementStep): void {
     if (price !== null) openAccount(step, accountBetween(bridge.agreements.own, key, price.currency));
   }
   if (step.state === null) return;
-  for (const held of accountsOf(step.state)) {
-    dropIncomplete(step, held);
-    const crossedUs = [...unsettledOf(held).entries.values()].map(({ wallUs }) => wallUs);
-    held.idleWallUs = held.statements.at(-1)?.wallUs ?? Math.min(held.idleWallUs, ...crossedUs);
-  }
+  for (const held of accountsOf(step.state)) dropIncomplete(step, held);
   runDueWork(step);
 }
 
@@ -294,19 +336,18 @@ function runDueWork(step: SettlementStep): void {
   if (isRound) state.nextRoundUs = now.monoUs + ROUND_US;
   state.nextUs = Math.min(state.nextRoundUs, nextPeriodUs(step));
   for (const held of accountsOf(state)) {
-    if (now.monoUs >= held.writeUs) writeEntries(step, held);
-    if (isRound) syncWithBridges(step, held);
+    if (isRound) runRound(step, held);
     reconcile(step, held);
-    sendEntries(step, held);
-    const isBusy = held.uncopied.length > 0 || held.reading !== null || held.offer !== null;
-    const againUs = isBusy ? now.monoUs + STEP_US : NEVER_US;
-    state.nextUs = Math.min(state.nextUs, held.writeUs, againUs, limitOf(step, held));
-    check?.(
-      'state-consistent',
-      held.unwritten.length === 0 || (now.monoUs < held.writeUs && state.nextUs <= held.writeUs),
-      'no timer writes the buffered crossings',
-    );
+    const againUs = held.reading !== null || held.offer !== null ? now.monoUs + STEP_US : NEVER_US;
+    state.nextUs = Math.min(state.nextUs, sendCopies(step, held), againUs, limitOf(step, held));
   }
+}
+
+function runRound(step: SettlementStep, held: AccountState): void {
+  forgetFailedAnswers(step, held);
+  reviewPeriod(step, held);
+  updateArrears(step, held);
+  syncWith(step, held, otherBridgesOf(step, held.account), !isCaughtUp(held));
 }
 
 /** Returns the monotonic time at which the notice period ends. If it has ended, applies the service limit. */
@@ -317,28 +358,4 @@ function limitOf(step: SettlementStep, held: AccountState): number {
   if (leftUs > 0) return now.monoUs + leftUs;
   updateArrears(step, held);
   return NEVER_US;
-}
-
-/** The first round in contact does not count, so that the clusters can settle what accrued before this bridge started. */
-function noteContact({ node, now }: SettlementStep, held: AccountState): void {
-  const { left, right } = held.account;
-  const isInContact = node.bridge!.sessions.sessions.some(
-    (session) => [left, right].includes(session.genesis) && isSessionLive(node, session, now),
-  );
-  if (!isInContact) return;
-  if (held.contactRounds > 0) held.contactWallUs = now.wallUs;
-  held.contactRounds++;
-}
-
-function syncWithBridges(step: SettlementStep, held: AccountState): void {
-  const { node } = step;
-  const { own } = node.bridge!.agreements;
-  noteContact(step, held);
-  updateArrears(step, held);
-  const others = rankBridges(step, held.account, own).filter((bridge) => bridge !== node.self);
-  for (const to of sampleSlice(node.random, others, 1)) {
-    syncEntriesWith(step, held, to);
-    sendStatus(step, held, to);
-  }
-  if (held.statements.length > 0 || held.arrears !== null) sendToPeerCluster(step, held);
 }

@@ -1,6 +1,5 @@
 import { compareTexts } from '../../kernel/texts.ts';
 import { hashDocument } from '../../kernel/document-codec.ts';
-import type { Peer } from '../../kernel/peers.ts';
 import {
   derived,
   flag,
@@ -10,41 +9,53 @@ import {
   peer,
   record,
   shared,
+  sinceVersion,
   table,
   text,
   upTo,
   type Of,
 } from '../../kernel/shape.ts';
-import { isRemoved } from '../../trust/genesis.ts';
 import type { Step } from '../../feature/feature.ts';
 import { documentId } from '../ledger/documents.ts';
 import {
   accountShape,
   arrearsShape,
+  batchTermsShape,
+  bridgeSignatureShape,
   crossingId,
+  entriesShape,
   itemsShape,
+  MAX_BATCH,
   remittanceShape,
   statementShape,
   type Account,
+  type Entry,
   type StatementItem,
-  type Statement,
 } from '../ledger/settlement-documents.ts';
 
-/** A bridge's own record of a crossing (an answer served between clusters). */
-const entryShape = record({
-  id: crossingId,
-  isLeft: flag,
-  micros: integer,
-  /** Time of the crossing, by that bridge's wall clock. */
-  wallUs: integer,
+/** Identifies a version of a batch. Batches are append-only, so the longer of two replicas contains the shorter. */
+export const batchVersionShape = record({ isByLeft: flag, name: crossingId, count: upTo(MAX_BATCH) });
+export type BatchVersion = Readonly<Of<typeof batchVersionShape>>;
+/** Requests are refused while either cluster has this many batches. Bridges accept copies of twice as many. */
+export const MAX_BATCHES = 1_024;
+export const batchVersionsShape = list(batchVersionShape, 8 * MAX_BATCHES);
+
+const batchKey = text(40);
+/** Entries that one bridge has recorded, as this bridge knows them. */
+const batchShape = record({
+  /** True if a bridge of `left` recorded them. */
+  isByLeft: flag,
+  name: crossingId,
+  entries: shared(entriesShape),
+  /** The other cluster's signature. Null for this cluster's batches, which each bridge signs as it sends them. */
+  signature: optional(shared(bridgeSignatureShape)),
+  /** The number of entries on disk, and the write in progress. */
+  storedCount: integer,
+  writing: optional(record({ n: integer, count: integer })),
+  /** The bridges that wait for an acknowledgement. */
+  senders: list(peer, 256),
 });
-export type Entry = Of<typeof entryShape>;
-/** Maximum entries per batch, the unit of storage and replication. */
-export const MAX_BATCH = 128;
-export const batchShape = list(entryShape, MAX_BATCH);
-export type Batch = readonly Entry[];
-/** A batch's name and length. Batches are append-only, so the length identifies the version. */
-export const batchVersionShape = record({ name: crossingId, count: upTo(MAX_BATCH) });
+export type Batch = Of<typeof batchShape>;
 
 /** Maximum pages of items per statement. */
 export const MAX_PAGES = 256;
@@ -61,8 +72,6 @@ const readingShape = record({
   /** Number of the latest fully signed statement that this node has heard of. */
   lastNumber: integer,
   items: list(shared(itemsShape), MAX_PAGES),
-  /** Items received, including any that were discarded. */
-  heard: integer,
   /** The last id received. `askedUs` is the time of the last request. */
   after: crossingId,
   askedUs: integer,
@@ -70,52 +79,84 @@ const readingShape = record({
 });
 export type Reading = Of<typeof readingShape>;
 
+const requestFields = { origin: peer, originBoot: integer, n: integer };
+
 /** A bridge's state for one account. */
 const accountStateShape = record({
   account: shared(accountShape),
-  /** Buffered entries, which are written at `writeUs`. */
-  unwritten: list(shared(entryShape), MAX_BATCH),
-  writeUs: integer,
-  /** Name of the batch that receives new entries, or ''. */
-  growing: crossingId,
-  /** Batches by name. They hold all unsettled entries and those in the latest statement. */
-  batches: table(crossingId, shared(batchShape)),
-  /** Batches that other bridges of this cluster have not yet acknowledged. */
-  uncopied: list(record({ name: crossingId, to: peer, againUs: integer }), 1 << 16),
+  /** Both clusters' batches, by `keyOfBatch`. They hold all unsettled entries and those in the latest statement. */
+  batches: table(batchKey, batchShape),
+  /** Key of the batch that receives new entries, or ''. */
+  growing: batchKey,
+  /** The keys of the batches that are being written, by write id. */
+  batchWrites: table(integer, batchKey),
+  /** Answers that are held back until the first `count` entries of a batch are on a disk. */
+  waiting: list(record({ key: batchKey, count: integer, ...requestFields }), 1 << 20),
+  /** Batches that other bridges have not yet acknowledged, and the earliest time to send more of them. */
+  uncopied: list(record({ key: batchKey, to: peer, dueUs: integer, tries: integer }), 1 << 20),
+  nextCopyUs: integer,
+  /** The batches that this bridge lacked when it started. Null until the other cluster has listed its batches. */
+  missing: optional(batchVersionsShape),
   /** All statements signed by both sides, oldest first. */
   statements: list(shared(statementShape), MAX_STATEMENTS),
   /** Items of the most recent statements, by statement number. */
   settled: table(integer, pagesShape),
-  /** Keyed by statement number. */
-  remittances: table(integer, shared(remittanceShape)),
+  /** Keyed by `keyOfRemittance`. */
+  remittances: table(documentId, shared(remittanceShape)),
   reading: optional(readingShape),
-  /** The statement that this node has offered for countersigning. It expires at `untilUs`. */
+  /** The statement that this node has offered to the bridge `to` for countersigning. It expires at `untilUs`. */
   offer: optional(
-    record({ statement: shared(statementShape), pages: pagesShape, untilUs: integer, tellUs: integer }),
+    record({
+      statement: shared(statementShape),
+      pages: pagesShape,
+      to: peer,
+      untilUs: integer,
+      tellUs: integer,
+    }),
   ),
+  /** This bridge's attempts at the next statement. Each goes to the next bridge of the other cluster. */
+  attempts: integer,
   /** Hash of the last offer that this node refused to sign. */
   refused: documentId,
   /** Write id of the last statement, or 0 once it is on disk. */
   writing: integer,
-  /** Wall time up to which the node found nothing to settle. Initially the time at which it opened the account. */
-  idleWallUs: integer,
-  /** The rounds since this bridge started in which it had a session with the other cluster, and the time of the latest. */
-  contactRounds: integer,
-  contactWallUs: integer,
+  /** The end of a period that was cut short because it had too many entries, or 0. */
+  earlyEndWallUs: integer,
+  /** The rounds in which a statement has been due, and this bridge has been able to sign it. */
+  overdueRounds: integer,
+  /** The time since which this bridge has had signed entries that two statements omit, or null. */
+  omittedSinceWallUs: optional(integer),
   /** `arrears` is the other cluster's overdue debt; `notice` is ours. If `isLimited`, it gets only lifeline requests. */
   arrears: optional(arrearsShape),
   isLimited: flag,
   notice: optional(arrearsShape),
-  unsettled: derived<UnsettledEntries | null>(),
+  /** The amounts in `settled` by `keyOfItem`, and the period that was last examined. */
+  settledMicros: derived<ReadonlyMap<string, number> | null>(),
+  period: derived<Period | null>(),
 });
 export type AccountState = Of<typeof accountStateShape>;
+
+/** The unsettled entries up to a time. */
+export interface Period {
+  readonly untilWallUs: number;
+  /** The entries that their debtor has signed, in id order, and the same by `keyOfItem`. */
+  readonly signed: readonly Entry[];
+  readonly signedByKey: ReadonlyMap<string, Entry>;
+  /** False if there is nothing to settle and nothing disputed. */
+  readonly isOpen: boolean;
+}
 
 export const settlementShape = record({
   /** Keyed by `keyOf`. */
   accounts: table(text(160), accountStateShape),
-  /** Pending signatures, and pending writes of other bridges' batches, by request id. */
-  signing: table(integer, record({ statement: shared(statementShape), pages: pagesShape })),
-  copying: table(integer, record({ account: shared(accountShape), kept: batchVersionShape, to: peer })),
+  /** Pending signatures, by request id. */
+  signingStatements: table(
+    integer,
+    record({ statement: shared(statementShape), pages: pagesShape, to: peer }),
+  ),
+  signingBatches: table(integer, record({ batch: shared(batchTermsShape), to: list(peer, 256) })),
+  /** The operators' requests that are answered once a payment is on disk, by write id. */
+  confirming: table(integer, record({ from: peer, attempt: integer, ...requestFields })),
   /** Monotonic times. */
   nextUs: integer,
   nextRoundUs: integer,
@@ -126,16 +167,22 @@ export type SettlementStep = Step<Settlement>;
 /** A disk record: a batch, a statement, a page of statement items or a remittance. */
 export const settlementRecordShape = record({
   account: accountShape,
-  batch: optional(record({ name: crossingId, entries: batchShape })),
+  batch: optional(record({ name: crossingId, entries: entriesShape })),
   statement: optional(statementShape),
   /** One page of a statement's items. Pages are written in order. */
   page: optional(record({ statement: integer, items: itemsShape })),
   remittance: optional(remittanceShape),
+  /** Set if `batch` is the other cluster's. */
+  batchSignature: sinceVersion(2, bridgeSignatureShape),
 });
 export type SettlementRecord = Readonly<Of<typeof settlementRecordShape>>;
 
 export function keyOf({ left, right, currency }: Account): string {
   return `${left.slice(0, 32)}-${right.slice(0, 32)}-${currency}`;
+}
+
+export function keyOfBatch({ isByLeft, name }: Pick<BatchVersion, 'isByLeft' | 'name'>): string {
+  return `${isByLeft ? 'left' : 'right'} ${name}`;
 }
 
 export function accountBetween(one: string, other: string, currency: string): Account {
@@ -147,55 +194,66 @@ export function accountsOf({ accounts }: Settlement): AccountState[] {
   return [...accounts.keys()].sort(compareTexts).map((key) => accounts.get(key)!);
 }
 
-export function hasUnwrittenEntries(settlement: Settlement): boolean {
-  return accountsOf(settlement).some(({ unwritten }) => unwritten.length > 0);
+/** Returns the batches in the same order on every node. */
+export function batchesOf({ batches }: AccountState): Batch[] {
+  return [...batches.keys()].sort(compareTexts).map((key) => batches.get(key)!);
 }
 
-/** Entries that are neither settled nor expired, by id, with the ids sorted. */
-export interface UnsettledEntries {
-  readonly entries: ReadonlyMap<string, Entry>;
-  readonly ids: readonly string[];
+export function openAccount(step: SettlementStep, account: Account): AccountState {
+  const { monoUs } = step.now;
+  step.state ??= {
+    accounts: new Map(),
+    signingStatements: new Map(),
+    signingBatches: new Map(),
+    confirming: new Map(),
+    nextUs: monoUs,
+    nextRoundUs: monoUs,
+  };
+  const { state } = step;
+  const known = state.accounts.get(keyOf(account));
+  if (known !== undefined) return known;
+
+  const held: AccountState = {
+    account,
+    batches: new Map(),
+    growing: '',
+    batchWrites: new Map(),
+    waiting: [],
+    uncopied: [],
+    nextCopyUs: 0,
+    missing: null,
+    statements: [],
+    settled: new Map(),
+    remittances: new Map(),
+    reading: null,
+    offer: null,
+    attempts: 0,
+    refused: '',
+    writing: 0,
+    earlyEndWallUs: 0,
+    overdueRounds: 0,
+    omittedSinceWallUs: null,
+    arrears: null,
+    isLimited: false,
+    notice: null,
+    settledMicros: null,
+    period: null,
+  };
+  state.accounts.set(keyOf(account), held);
+  state.nextUs = monoUs;
+  state.nextRoundUs = monoUs;
+  return held;
 }
 
-/** An entry that is still unsettled after this many periods expires and is no longer owed. */
-export const PERIODS = 3;
-
-/** Returns the time before which entries count as expired, including those of statements fetched without items. */
-export function expiredBeforeUs({ statements, settled }: AccountState): number {
-  const isForgotten = ({ number, count }: Statement): boolean => count > 0 && !settled.get(number)?.length;
-  const forgottenUs = statements.findLast(isForgotten)?.wallUs ?? -1;
-  return Math.max(statements.at(-PERIODS)?.wallUs ?? 0, forgottenUs + 1);
-}
-
-export function unsettledOf(held: AccountState): UnsettledEntries {
-  held.unsettled ??= findUnsettled(held);
-  return held.unsettled;
-}
-
-function findUnsettled(held: AccountState): UnsettledEntries {
-  const settled = new Set<string>();
-  for (const pages of held.settled.values())
-    for (const items of pages) for (const { id } of items) settled.add(id);
-  const sinceUs = expiredBeforeUs(held);
-  const entries = new Map<string, Entry>();
-  for (const batch of held.batches.values())
-    for (const entry of batch) {
-      if (entry.wallUs < sinceUs || settled.has(entry.id)) continue;
-      const other = entries.get(entry.id);
-      if (other === undefined || compareEntries(entry, other) < 0) entries.set(entry.id, entry);
-    }
-  return { entries, ids: [...entries.keys()].sort(compareTexts) };
-}
-
-/** If two bridges recorded the same request, the cheaper entry wins. */
-function compareEntries(left: Entry, right: Entry): number {
-  return (
-    left.micros - right.micros || Number(left.isLeft) - Number(right.isLeft) || left.wallUs - right.wallUs
-  );
-}
-
-export function nameOfBatch({ node }: SettlementStep, batch: Batch): string {
-  return hashDocument(node.pure, batchShape, batch as Entry[]).slice(0, 32);
+/** Stores one of an account's records, or deletes it if `kept` is null. Returns the write id. */
+export function storeRecord(
+  step: SettlementStep,
+  account: Account,
+  key: string,
+  kept: Partial<SettlementRecord> | null,
+): number {
+  const empty = { batch: null, statement: null, page: null, remittance: null, batchSignature: null };
+  return step.keep(`${keyOf(account)}/${key}`, kept === null ? null : { account, ...empty, ...kept });
 }
 
 const partShape = record({ before: text(128), items: itemsShape });
@@ -205,41 +263,4 @@ export function hashItems({ node }: SettlementStep, pages: readonly (readonly St
   for (const items of pages)
     before = hashDocument(node.pure, partShape, { before, items: items as StatementItem[] });
   return before;
-}
-
-/** Number of a cluster's bridges that receive every entry of an account. The others store only their own. */
-const REPLICAS = 2;
-
-/** Ranks a cluster's bridges for an account. The first is the signer. Both clusters skip removed bridges. */
-export function rankBridges(
-  { node }: Pick<SettlementStep, 'node'>,
-  { left, right }: Account,
-  cluster: string,
-): Peer[] {
-  const { directory, agreements } = node.bridge!;
-  const listed = directory.entries.get(cluster)?.record.bridges ?? [];
-  // A partner's record arrives without its removed bridges.
-  const bridges =
-    cluster === agreements.own ? listed.filter((one) => !isRemoved(node.config.genesis, one.peer)) : listed;
-  if (bridges.length === 1) return [bridges[0].peer];
-  const placeOf = (bridge: Peer): string => hashDocument(node.pure, placeShape, { left, right, bridge });
-  return bridges
-    .map(({ peer: bridge }) => ({ bridge, place: placeOf(bridge) }))
-    .sort((one, other) => (one.place < other.place ? -1 : 1))
-    .map(({ bridge }) => bridge);
-}
-const placeShape = record({ left: documentId, right: documentId, bridge: peer });
-
-/** Returns the bridges of this cluster that receive every entry of an account. */
-export function replicasOf(step: Pick<SettlementStep, 'node'>, account: Account): Peer[] {
-  return rankBridges(step, account, step.node.bridge!.agreements.own).slice(0, REPLICAS);
-}
-
-/** Returns true for a bridge that this cluster has removed. The record lists it until operators sign a new one. */
-export function isRemovedBridge({ node }: SettlementStep, bridge: Peer): boolean {
-  return isRemoved(node.config.genesis, bridge);
-}
-
-export function signerOf(step: SettlementStep, account: Account, cluster: string): Peer | undefined {
-  return rankBridges(step, account, cluster)[0];
 }

@@ -1,14 +1,27 @@
 import { NOTE_SETTLED } from '../../schema/notes.ts';
-import { dropBatches, storeRecord } from './crossings.ts';
+import { appendEntries, dropFinishedBatches } from './batches.ts';
+import { planCopies } from './copies.ts';
 import { noteMoney } from './notes.ts';
 import { nameOf } from '../ledger/names.ts';
-import type { StatementItem, Statement, StatementTerms } from '../ledger/settlement-documents.ts';
-import { hashItems, PERIODS, type AccountState, type SettlementStep } from './state.ts';
+import {
+  MAX_BATCH,
+  type StatementItem,
+  type Statement,
+  type StatementTerms,
+} from '../ledger/settlement-documents.ts';
+import { hashItems, storeRecord, type AccountState, type SettlementStep } from './state.ts';
+import {
+  CLAIM_STATEMENTS,
+  KEPT_STATEMENTS,
+  keyOfItem,
+  listUnsettled,
+  noteStatementsChanged,
+} from './unsettled.ts';
 import { because } from '../../wording/reason.ts';
 
 /**
- * An account's statements form a hash chain. A signer that lost its disk may sign a second statement with the same
- * number. The lower hash then wins, so all bridges converge.
+ * An account's statements form a hash chain. Bridges that are cut off from each other, or have lost their disks, may sign
+ * rival statements. The longer chain wins, and then the lower hash. The items of a losing statement become entries again.
  */
 
 export function nameOfStatement({ node }: SettlementStep, statement: Statement): string {
@@ -40,7 +53,7 @@ export function matchesItems(step: SettlementStep, statement: Statement, pages: 
   );
 }
 
-/** Adopts a fully signed statement, either as the next one or as a replacement for the last. */
+/** Adopts the next fully signed statement. */
 export function adoptStatement(
   step: SettlementStep,
   held: AccountState,
@@ -49,47 +62,78 @@ export function adoptStatement(
 ): void {
   const { account, statements, settled } = held;
   const { number } = statement;
-  held.statements = [...statements.slice(0, number - 1), statement];
-  forgetItems(step, held, number - PERIODS);
-  forgetItems(step, held, number);
+  held.statements = [...statements, statement];
+  forgetItems(step, held, number - KEPT_STATEMENTS);
   settled.set(number, pages);
+  noteStatementsChanged(held);
   pages.forEach((items, i) => {
     storeRecord(step, account, keyOfPage(number, i), { page: { statement: number, items } });
   });
   held.offer = null;
-  dropBatches(step, held);
+  held.attempts = 0;
+  held.overdueRounds = 0;
+  dropFinishedBatches(step, held);
   const { leftMicros, rightMicros, count } = statement;
   noteMoney(step, held, NOTE_SETTLED, leftMicros + rightMicros, because('for-answers', count, number));
   // The statement is announced when this write completes.
   held.writing = storeRecord(step, account, keyOfStatement(number), { statement });
 }
 
-/** Rolls back the last statement, because the chain has continued from a different one. */
+/** Rolls back the last statement, because a rival has won. */
 export function rollBackLast(step: SettlementStep, held: AccountState): void {
-  const { account, statements } = held;
-  const number = statements.length;
+  const { account, statements, settled } = held;
+  const { number, wallUs } = statements.at(-1)!;
+  const pages = settled.get(number) ?? [];
   held.statements = statements.slice(0, -1);
-  forgetItems(step, held, number);
-  storeRecord(step, account, keyOfStatement(number), null);
-  held.unsettled = null;
-}
-
-function forgetItems(step: SettlementStep, { account, settled }: AccountState, number: number): void {
-  settled.get(number)?.forEach((_, i) => storeRecord(step, account, keyOfPage(number, i), null));
+  held.offer = null;
   settled.delete(number);
+  noteStatementsChanged(held);
+  // The entries are stored before the statement is deleted, and dated so that the rival's period includes them.
+  reopenItems(step, held, pages.flat(), (statements.at(-2)?.wallUs ?? wallUs - 1) + 1);
+  deletePages(step, held, number, pages.length);
+  storeRecord(step, account, keyOfStatement(number), null);
 }
 
-/** After a restart, drops statements with missing items for refetching, or their entries would be settled twice. */
+/** Records the items whose entries have been deleted as this bridge's own. The other cluster's bridges do the same. */
+function reopenItems(
+  step: SettlementStep,
+  held: AccountState,
+  items: readonly StatementItem[],
+  wallUs: number,
+): void {
+  const signed = new Set(listUnsettled(held).flatMap((one) => (one.signed === null ? [] : [keyOfItem(one)])));
+  const entries = items.filter((item) => !signed.has(keyOfItem(item))).map((item) => ({ ...item, wallUs }));
+  for (let i = 0; i < entries.length; i += MAX_BATCH) {
+    held.growing = '';
+    planCopies(step, held, appendEntries(step, held, entries.slice(i, i + MAX_BATCH)));
+  }
+}
+
+function deletePages(step: SettlementStep, { account }: AccountState, number: number, count: number): void {
+  for (let i = 0; i < count; i++) storeRecord(step, account, keyOfPage(number, i), null);
+}
+
+function forgetItems(step: SettlementStep, held: AccountState, number: number): void {
+  deletePages(step, held, number, held.settled.get(number)?.length ?? 0);
+  held.settled.delete(number);
+}
+
+/**
+ * After a restart, discards incomplete lists of items, or their other entries would be settled twice. A recent statement
+ * without its items is dropped too, and fetched again.
+ */
 export function dropIncomplete(step: SettlementStep, held: AccountState): void {
   const { settled, statements } = held;
-  const isBroken = ({ number, items }: Statement): boolean =>
-    number > statements.length - PERIODS && hashItems(step, settled.get(number) ?? []) !== items;
-  const broken = statements.findIndex(isBroken);
-  if (broken >= 0) held.statements = statements.slice(0, broken);
+  const broken = statements
+    .slice(-KEPT_STATEMENTS)
+    .filter(({ number, items }) => hashItems(step, settled.get(number) ?? []) !== items)
+    .map(({ number }) => number);
+  const recent = broken.find((number) => number > statements.length - CLAIM_STATEMENTS);
+  if (recent !== undefined) held.statements = statements.slice(0, recent - 1);
   // Delete the pages from disk too, or a restart would mix them with those of the replacement statement.
   for (const number of [...settled.keys()])
-    if (number > held.statements.length) forgetItems(step, held, number);
-  held.unsettled = null;
+    if (number > held.statements.length || broken.includes(number)) forgetItems(step, held, number);
+  noteStatementsChanged(held);
 }
 
 // Numbers are zero-padded because records are restored in key order.

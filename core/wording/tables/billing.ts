@@ -87,15 +87,10 @@ export const BILLING = {
   'tariff-notice': 'the tariff’s notice period is too short',
   'total-overflow': 'the total would overflow',
   'unknown-statement': 'there is no such statement',
-  'nothing-owed': 'that statement has no amount to pay',
-  'amount-mismatch': (owed: number, micros: number) =>
-    `that statement is for ${owed} millionths of the currency, not ${micros}`,
   'creditor-only': 'only an operator of the creditor can confirm a payment',
   'operator-unsigned': 'the operator has not signed it',
-  'total-corrected': 'the total has been corrected since; check it and try again',
-  'already-paid': (paid: number, micros: number) =>
-    `${paid} millionths of the currency are already recorded as paid, which is more than ${micros}`,
-  'of-statement': (number: number) => `of statement ${number}`,
+  'of-payment': (reference: string) => `with the reference "${reference}"`,
+  'too-many-payments': 'the account has reached its limit of payments',
   'not-a-bridge': 'this node is not a bridge',
   'unknown-account': 'this cluster has no such account',
   'signer-left-office': 'its signer is no longer an operator',

@@ -24,6 +24,8 @@ export const CANDIDATES = {
   'rejected-pod-data': 'pod data may not leave its cluster',
   'rejected-rate-limit': 'rate limit for public requests reached',
   'rejected-agent-limit': 'agent limit reached',
+  'rejected-price': 'the clusters do not yet agree on the new price',
+  'rejected-unsettled': 'too many answers between the clusters are unsettled',
   'placed-holder': 'assigned a replica',
   'placed-region': 'its region is not allowed',
   'placed-away': 'unavailable',
