@@ -134,12 +134,12 @@ async function findTransfers(at: ClusterClient, reader: Identity, ledger: Ledger
   }
 }
 
-function transactionOf({ cluster, statement, micros, wallUs }: Transfer): Transaction {
+function transactionOf({ cluster, micros, wallUs, reference }: Transfer): Transaction {
   const entries = [
     { account: 'cash', micros },
     { account: `settlement ${cluster}`, micros: -micros },
   ];
-  return { wallUs, about: `statement ${cluster} ${statement}`, entries };
+  return { wallUs, about: `settlement ${cluster} ${reference}`.trimEnd(), entries };
 }
 
 /** Prints the totals that anyone may see, without individual accounts. */

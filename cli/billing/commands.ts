@@ -292,8 +292,13 @@ function addLedgerCommands(program: CliCommand): void {
     .option('--reference <text>', REFERENCE_HELP)
     .option('--on <date>', DATE_HELP)
     .option('--reverse', 'undo a payment of this amount that was recorded by mistake')
+    .option('--entries', 'list the answers and payments behind each sum')
     .jsonOption('print the debts as JSON')
-    .examples('ledger settle', 'ledger settle germany 12.50EUR --reference "Transfer 4"')
+    .examples(
+      'ledger settle',
+      'ledger settle germany --entries',
+      'ledger settle germany 12.50EUR --reference "Transfer 4"',
+    )
     .action(operatorAction(async () => (await import('./debts.ts')).settleDebts));
   add(
     'reverse',

@@ -1,19 +1,19 @@
 /** Reads the debts and payments between a cluster and its neighbours from its bridges (R2-9). */
+import { KEPT_STATEMENTS } from '../../core/economy/settlement/unsettled.ts';
+import { compareTexts } from '../../core/kernel/texts.ts';
 import type { Identity } from '../base/identity.ts';
-import type { SettlementReport } from '../http/economy/settlements-http.ts';
+import type { SettlementReport } from '../http/economy/settlement-report.ts';
 import { rethrowAsCallFailed } from './caller.ts';
 import { GatewayCalls } from './gateway-calls.ts';
 
 const PATIENCE_MS = 5_000;
 
-/** The total paid on one statement. */
+/** A payment between two clusters, or its reversal. */
 export interface Transfer {
   /** The other cluster. */
   readonly cluster: string;
-  readonly statement: number;
   /** Positive if received, negative if paid. */
   readonly micros: number;
-  /** The date and reference of the last instalment. Bridges do not store those of earlier instalments. */
   readonly wallUs: number;
   readonly reference: string;
 }
@@ -29,17 +29,45 @@ interface SettlementsResponse {
 export async function readSettlements(
   bridges: readonly string[],
   identity: Identity,
+  query = '',
 ): Promise<SettlementsResponse> {
-  const call = { method: 'GET', path: '/v1/settlements', patienceMs: PATIENCE_MS } as const;
+  const call = { method: 'GET', path: `/v1/settlements${query}`, patienceMs: PATIENCE_MS } as const;
   const answer = await new GatewayCalls(identity, bridges).ask(call).catch(rethrowAsCallFailed);
   return JSON.parse(Buffer.from(answer).toString('utf8'));
 }
 
-export function transfersOf({ cluster, statements }: SettlementReport): Transfer[] {
-  return statements.flatMap(({ number, givenMicros, takenMicros, paidMicros, lastPaid }) => {
-    const micros = Math.sign(givenMicros - takenMicros) * paidMicros;
-    return lastPaid === null || paidMicros === 0 ? [] : [{ cluster, statement: number, micros, ...lastPaid }];
+/** Adds the entries, in order of time. Each statement needs a request of its own, which bounds the responses. */
+export async function readSettlementsWithEntries(
+  bridges: readonly string[],
+  identity: Identity,
+): Promise<SettlementsResponse> {
+  const report = await readSettlements(bridges, identity, '?entries=0');
+  const numbers = report.settlements.flatMap(({ statements }) =>
+    statements.slice(-KEPT_STATEMENTS).map(({ number }) => number),
+  );
+  const parts = [...report.settlements];
+  for (const number of new Set(numbers))
+    parts.push(...(await readSettlements(bridges, identity, `?entries=${number}`)).settlements);
+  const settlements = report.settlements.map((account) => {
+    const entries = parts
+      .filter(({ cluster, currency }) => cluster === account.cluster && currency === account.currency)
+      .flatMap((part) => part.entries!)
+      .filter(({ statement }) => (statement ?? 0) <= account.statements.length);
+    return {
+      ...account,
+      entries: entries.sort((one, other) => compareTexts(one.time ?? '', other.time ?? '')),
+    };
   });
+  return { ...report, settlements };
+}
+
+export function transfersOf({ cluster, isLeft, payments }: SettlementReport): Transfer[] {
+  return payments.map(({ isToLeft, isReversal, micros, wallUs, reference }) => ({
+    cluster,
+    micros: (isToLeft === isLeft) === isReversal ? -micros : micros,
+    wallUs,
+    reference,
+  }));
 }
 
 /** Returns the transfers in one currency, because a ledger has only one. Rejects with CallFailed. */

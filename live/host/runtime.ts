@@ -3,7 +3,6 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import type { Logger } from 'pino';
 import { apiKeysIn } from '../../core/economy/api-keys/key-status.ts';
 import { hasUnstoredCounts } from '../../core/economy/api-keys/state.ts';
-import { hasUnwrittenEntries } from '../../core/economy/settlement/state.ts';
 import { isDrained } from '../../core/joining/leaving.ts';
 import type { Envelope } from '../../core/kernel/envelope.ts';
 import {
@@ -217,18 +216,11 @@ export class NodeRuntime {
     for (const listener of this.listeners.splice(0)) await listener.close();
   }
 
-  /**
-   * Stores the token counts of API keys and a bridge's records of usage, also if no drain came before the stop, as under
-   * `watershed live`.
-   */
+  /** Stores the token counts of API keys, also if no drain came before the stop, as under `watershed live`. */
   private async storeCounts(): Promise<void> {
-    const { node } = this.live.driver;
-    const keys = apiKeysIn(node);
-    const { settlement } = node.features;
-    const isUnstored = (): boolean =>
-      (keys !== null && hasUnstoredCounts(keys)) || (settlement !== null && hasUnwrittenEntries(settlement));
+    const keys = apiKeysIn(this.live.driver.node);
     const endMs = performance.now() + STORE_COUNTS_MS;
-    while (isUnstored() && performance.now() < endMs) {
+    while (keys !== null && hasUnstoredCounts(keys) && performance.now() < endMs) {
       this.console.ask(DRAIN, {}, () => true);
       await sleep(DRAIN_POLL_MS);
     }

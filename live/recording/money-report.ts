@@ -2,7 +2,8 @@
 import { z } from 'zod';
 import { describeLedger } from '../http/economy/accounts-http.ts';
 import type { Bookkeeper } from '../http/economy/bookkeeper.ts';
-import { describeSettlements, type SettlementReport } from '../http/economy/settlements-http.ts';
+import type { SettlementReport } from '../http/economy/settlement-report.ts';
+import { describeSettlements } from '../http/economy/settlements-http.ts';
 import type { LiveNode } from '../node/live-node.ts';
 
 export const moneyReportSchema = z.object({

@@ -91,6 +91,14 @@ export const BILLING = {
   'operator-unsigned': 'the operator has not signed it',
   'of-payment': (reference: string) => `with the reference "${reference}"`,
   'too-many-payments': 'the account has reached its limit of payments',
+  // The next five codes appear only in saved runs.
+  'nothing-owed': 'that statement has no amount to pay',
+  'amount-mismatch': (owed: number, micros: number) =>
+    `that statement is for ${owed} millionths of the currency, not ${micros}`,
+  'total-corrected': 'the total has been corrected since; check it and try again',
+  'already-paid': (paid: number, micros: number) =>
+    `${paid} millionths of the currency are already recorded as paid, which is more than ${micros}`,
+  'of-statement': (number: number) => `of statement ${number}`,
   'not-a-bridge': 'this node is not a bridge',
   'unknown-account': 'this cluster has no such account',
   'signer-left-office': 'its signer is no longer an operator',

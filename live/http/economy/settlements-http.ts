@@ -1,48 +1,14 @@
 /** `GET /v1/settlements`: a bridge's record of debts between its cluster and others, for the cluster's operators only. */
 import type { Express } from 'express';
 import { isOperator } from '../../../core/economy/ledger/accounts.ts';
-import type { Arrears, Statement } from '../../../core/economy/ledger/settlement-documents.ts';
-import { accountsOf, unsettledOf, type AccountState } from '../../../core/economy/settlement/state.ts';
-import { counterpartyName } from '../../../core/economy/settlement/parties.ts';
-import { describeRecordGaps } from './settlement-gaps.ts';
+import { counterpartyName, counterpartyOf } from '../../../core/economy/settlement/parties.ts';
+import { accountsOf, type AccountState } from '../../../core/economy/settlement/state.ts';
+import { isCaughtUp } from '../../../core/economy/settlement/sync.ts';
+import { agreementWith } from '../../../core/peering/agreements.ts';
+import { describeAccount, describeEntries, type SettlementReport } from './settlement-report.ts';
 import type { LiveNode } from '../../node/live-node.ts';
 import { sendError } from '../base/http-replies.ts';
 import type { Authenticator } from '../access/authenticator.ts';
-
-/** The value of the service given to, and taken from, the other cluster. */
-interface Served {
-  readonly givenMicros: number;
-  readonly takenMicros: number;
-}
-
-export interface StatementReport extends Served {
-  readonly number: number;
-  /** The end of the statement's period. */
-  readonly wallUs: number;
-  /** How much of the net debt has been paid so far. */
-  readonly paidMicros: number;
-  /** The number of corrections to `paidMicros`, if any. */
-  readonly revision?: number;
-  /** The last instalment, or null if nothing has been paid. */
-  readonly lastPaid: { readonly wallUs: number; readonly reference: string } | null;
-}
-
-export interface SettlementReport {
-  /** The other cluster's name. */
-  readonly cluster: string;
-  readonly left: string;
-  readonly right: string;
-  readonly currency: string;
-  readonly statements: readonly StatementReport[];
-  /** Usage from closed periods that only this side has recorded. */
-  readonly disputed: Served;
-  /** Usage since the last statement. */
-  readonly running: Served;
-  /** The other cluster's overdue amount, and the time from which it gets only lifeline service. Null if not overdue. */
-  readonly arrears: Arrears | null;
-  /** This cluster's arrears according to the other cluster. */
-  readonly notice: Arrears | null;
-}
 
 export function routeSettlements(app: Express, live: LiveNode, authenticator: Authenticator): void {
   app.get('/v1/settlements', (request, response) => {
@@ -54,53 +20,43 @@ export function routeSettlements(app: Express, live: LiveNode, authenticator: Au
       const detail = 'only operators of the cluster may read its settlements';
       return sendError(response, 403, 'NOT_ADMITTED', detail);
     }
-    const settlements = describeSettlements(live);
-    const incomplete = describeRecordGaps(live);
+    const { entries } = request.query;
+    if (entries !== undefined && !/^\d{1,6}$/.test(String(entries))) {
+      const detail = 'entries must be the number of a statement, or 0 for the unsettled entries';
+      return sendError(response, 400, 'INVALID_REQUEST', detail);
+    }
+    const settlements = describeSettlements(live, entries === undefined ? undefined : Number(entries));
+    const incomplete = describeCatchUp(live);
     response.json({ format: 1, node: live.config.name, wallMs: Date.now(), settlements, incomplete });
   });
 }
 
-/** The node must be a bridge. */
-export function describeSettlements({ driver: { node } }: LiveNode): SettlementReport[] {
-  const settlement = node.features.settlement;
-  return (settlement === null ? [] : accountsOf(settlement)).map((held) =>
-    describe(held, node.bridge!.agreements.own === held.account.left, counterpartyName(node, held.account)),
-  );
+function listAccounts({ driver }: LiveNode): AccountState[] {
+  const { settlement } = driver.node.features;
+  return settlement === null ? [] : accountsOf(settlement);
 }
 
-function describe(held: AccountState, isLeft: boolean, cluster: string): SettlementReport {
-  const { account, statements, remittances, arrears, notice } = held;
-  const untilUs = statements.at(-1)?.wallUs ?? 0;
-  // A bridge can record one request twice, so the buffered entries are merged by id.
-  const buffered = held.unwritten.map((entry) => [entry.id, entry] as const);
-  const entries = [...new Map([...buffered, ...unsettledOf(held).entries]).values()];
-  const sum = (isOver: boolean, isOwn: boolean): number =>
-    entries
-      .filter((entry) => entry.wallUs <= untilUs === isOver && (entry.isLeft === isLeft) === isOwn)
-      .reduce((total, { micros }) => total + micros, 0);
-  const served = (isOver: boolean): Served => ({
-    givenMicros: sum(isOver, true),
-    takenMicros: sum(isOver, false),
+/** The node must be a bridge. `entriesOf` is the statement whose entries to list; see `describeEntries`. */
+export function describeSettlements(live: LiveNode, entriesOf?: number): SettlementReport[] {
+  const { node } = live.driver;
+  const { wallUs } = live.driver.readClocks();
+  return listAccounts(live).map((held) => {
+    const report = describeAccount(node, held, wallUs);
+    return entriesOf === undefined
+      ? report
+      : { ...report, entries: describeEntries(node, held, entriesOf, wallUs) };
   });
-  const tell = ({ number, wallUs, leftMicros, rightMicros }: Statement): StatementReport => {
-    const paid = remittances.get(number);
-    return {
-      number,
-      wallUs,
-      paidMicros: paid?.micros ?? 0,
-      givenMicros: isLeft ? leftMicros : rightMicros,
-      takenMicros: isLeft ? rightMicros : leftMicros,
-      ...(paid?.revision ? { revision: paid.revision } : {}),
-      lastPaid: paid === undefined ? null : { wallUs: paid.wallUs, reference: paid.reference },
-    };
-  };
-  return {
-    cluster,
-    ...account,
-    statements: statements.map(tell),
-    disputed: served(true),
-    running: served(false),
-    arrears,
-    notice,
-  };
+}
+
+/** A bridge may have been restored, so its figures are complete only once it has compared them with each partner's. */
+function describeCatchUp(live: LiveNode): string | null {
+  const { node } = live.driver;
+  const now = live.driver.readClocks();
+  const isPeered = ({ account }: AccountState): boolean =>
+    agreementWith(node, node.bridge!.agreements, counterpartyOf(node, account), now) !== null;
+  const names = listAccounts(live)
+    .filter((held) => !isCaughtUp(held) && isPeered(held))
+    .map(({ account }) => counterpartyName(node, account));
+  if (names.length === 0) return null;
+  return `${live.config.name} has not yet compared its records with ${[...new Set(names)].join(', ')} since it started`;
 }
