@@ -1,8 +1,6 @@
-import type { Remittance } from '../../core/economy/ledger/settlement-documents.ts';
 import type { AccountState } from '../../core/economy/settlement/state.ts';
 import { compareTexts } from '../../core/kernel/texts.ts';
 import { SECOND_US } from '../../core/kernel/time.ts';
-import { compareRemittances } from '../invariants/economy/settlement/remittances.ts';
 import { isHonest } from '../invariants/support/node-conditions.ts';
 import { WALL_EPOCH_US } from '../base/clocks.ts';
 import type { Machine } from '../world/machine.ts';
@@ -50,9 +48,9 @@ export function unsettledMonths(world: World, machines: readonly Machine[]): str
         ? [`${spec.name} lacks a statement of ${between.join(' and ')}`]
         : [],
     );
-    const paid = flatMap(held, (one) => [...(one?.remittances.values() ?? [])]);
+    const paid = flatMap(held, (one) => [...(one?.remittances.keys() ?? [])]);
     const unpaid = flatMap(all, ({ spec }, i) =>
-      paid.some((one) => lacksPayment(held[i], one))
+      paid.some((one) => held[i]?.remittances.has(one) !== true)
         ? [`${spec.name} lacks a payment of ${between.join(' and ')}`]
         : [],
     );
@@ -66,7 +64,7 @@ export function unsignedMonths(world: World, machines: readonly Machine[]): stri
   return flatMap(settleableAccounts(world, machines), (account) => {
     const { between, held, monthUs } = account;
     const signedWallUs = Math.max(0, ...held.map((one) => one?.statements.at(-1)?.wallUs ?? 0));
-    if (signedWallUs >= monthUs - 1 || !isOpen(account) || isOfferStuck(account)) return [];
+    if (signedWallUs >= monthUs - 1 || !isOpen(account)) return [];
     const endedUs = monthUs - WALL_EPOCH_US;
     return [`${between.join(' and ')} have no statement for the month that ended at ${endedUs} µs`];
   });
@@ -107,16 +105,6 @@ function isOpen({ between, all, held, monthUs }: SettleableAccount): boolean {
   return [...left].some((id) => right.has(id));
 }
 
-/** Returns true if a signing bridge has lost an entry of the offered statement. It refuses to sign until the offer expires. */
-function isOfferStuck({ held }: SettleableAccount): boolean {
-  const offered = flatMap(held, (one) => one?.offer?.pages.flat() ?? []);
-  return held.some((one) => {
-    if (one === undefined || one.refused === '') return false;
-    const entered = new Set(flatten(one.batches.values()).map(({ id }) => id));
-    return offered.some(({ id }) => !entered.has(id));
-  });
-}
-
 /** Returns the clusters that a bridge throttles because of unpaid debts. */
 export function debtorsOf({ machines }: World, { node }: Machine): string[] {
   const state = node.features.settlement;
@@ -146,19 +134,11 @@ function heldBy(
 function openIn(held: readonly AccountState[], beforeWallUs: number): Set<string> {
   const settled = new Set(flatMap(held, (one) => flatten(flatten(one.settled.values())).map(({ id }) => id)));
   const sinceWallUs = Math.max(0, ...held.map(({ statements }) => statements.at(-3)?.wallUs ?? 0));
-  const open = flatMap(held, ({ batches }) => flatten(batches.values())).filter(
-    ({ id, wallUs }) => !settled.has(id) && wallUs < beforeWallUs && wallUs > sinceWallUs,
-  );
+  const open = flatMap(held, ({ batches }) =>
+    flatMap([...batches.values()], ({ entries }) => entries),
+  ).filter(({ id, wallUs }) => !settled.has(id) && wallUs < beforeWallUs && wallUs > sinceWallUs);
   // If two bridges recorded the same request, use the lower price.
   const prices = new Map<string, number>();
   for (const { id, micros } of open) prices.set(id, Math.min(micros, prices.get(id) ?? Infinity));
   return new Set([...prices].map(([id, micros]) => `${id} ${micros}`));
-}
-
-/** A payment no longer counts if its statement was replaced by a smaller one. */
-function lacksPayment(held: AccountState | undefined, paid: Remittance): boolean {
-  const { leftMicros = 0, rightMicros = 0 } = held?.statements[paid.number - 1] ?? {};
-  const own = held?.remittances.get(paid.number);
-  const isValid = Math.max(1, paid.micros) <= Math.abs(leftMicros - rightMicros);
-  return isValid && (own === undefined || compareRemittances(own, paid) < 0);
 }

@@ -117,9 +117,6 @@ import { StorageMeteringCheck } from './economy/usage/storage-metering.ts';
 import { BillCompletenessCheck } from './economy/usage/bill-completeness.ts';
 import { UsageDurabilityCheck } from './economy/usage/usage-durability.ts';
 import { PriorityOrderCheck } from './economy/usage/priority-order.ts';
-import { CrossingRecordsCheck } from './economy/settlement/crossing-records.ts';
-import { DebtEnforcementCheck } from './economy/settlement/debt-enforcement.ts';
-import { SettlementCompletenessCheck } from './economy/settlement/completeness.ts';
 import { LedgerReplicationCheck } from './economy/ledger/replication.ts';
 import { LedgerDocumentValidationCheck } from './economy/ledger/document-validation.ts';
 import { LedgerVisibilityCheck } from './economy/ledger/visibility.ts';
@@ -251,9 +248,6 @@ const CLASSES = [
   LifelineAllowanceCheck,
   BillAmountsCheck,
   LedgerDoubleEntryCheck,
-  SettlementCompletenessCheck,
-  CrossingRecordsCheck,
-  DebtEnforcementCheck,
   LedgerDocumentValidationCheck,
   LedgerReplicationCheck,
   LedgerPersistenceCheck,

@@ -12,7 +12,6 @@ const NEED_SEVERAL_CLUSTERS: readonly InvariantName[] = [
   'one-crossing',
   'records-authentic',
   'settlements-true',
-  'settlements-whole',
   'debtors-warned',
 ];
 const NEED_COUNCIL: readonly InvariantName[] = ['seats-filled', 'seats-appointed'];

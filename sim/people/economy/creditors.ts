@@ -2,13 +2,14 @@ import { REMITTANCE, REMITTANCE_RESULT } from '../../../core/economy/settlement/
 import { nameOf } from '../../../core/economy/ledger/names.ts';
 import type { Account, Statement, Remittance } from '../../../core/economy/ledger/settlement-documents.ts';
 import { SETTLEMENT_QUERY, SETTLEMENT_PAGE } from '../../../core/economy/settlement/messages.ts';
+import { termsOfPayment, type Payment } from '../../../core/economy/settlement/payments.ts';
 import { accountBetween } from '../../../core/economy/settlement/state.ts';
 import type { Envelope } from '../../../core/kernel/envelope.ts';
 import type { BodyFor, Kind } from '../../../core/kernel/payload.ts';
 import type { Peer } from '../../../core/kernel/peers.ts';
 import { genesisHash } from '../../../core/trust/genesis.ts';
 import { WALL_EPOCH_US } from '../../base/clocks.ts';
-import type { ResolvedPeering, ResolvedPaying } from '../../scenario/resolved.ts';
+import type { ResolvedPeering, ResolvedPaying, ResolvedScenario } from '../../scenario/resolved.ts';
 import type { Machine } from '../../world/machine.ts';
 import type { Actor } from '../population.ts';
 import type { World } from '../../world/world.ts';
@@ -25,15 +26,18 @@ interface Claim {
   readonly isLeft: boolean;
   readonly paying: ResolvedPaying;
   readonly bridges: readonly Machine[];
-  /** The next statement's number, and the bridge to query. */
-  number: number;
+  /** The statements that have been collected, oldest first, with the amount that the debtor pays for each. */
+  readonly collected: { readonly name: string; readonly micros: number }[];
+  /** The sum that has arrived from the debtor, and the number of transfers. */
+  receivedMicros: number;
+  transfers: number;
+  /** The payments of the latest transfer that no bridge has confirmed yet, and the transfer's amount. */
+  unconfirmed: Payment[];
+  micros: number;
+  /** The bridge to ask next. */
   place: number;
-  /** The number of the last statement that was paid from the creditor's own solidarity levy. */
-  levied: number;
   /** Reply key of the pending request, or '' if there is none. */
   sentAs: string;
-  /** The amount of the last payment entered in the ledger. */
-  micros: number;
   /** The record of the statement that is being collected, or null if there is none. */
   debt: OpenDebt | null;
 }
@@ -77,15 +81,14 @@ export class Creditors implements Actor {
 
   constructor(world: World) {
     this.world = world;
-    this.claims = world.scenario.peerings.flatMap((peering) => this.claimsOf(peering));
+    this.claims = pricedPeeringsOf(world.scenario).flatMap((peering) => this.claimsOf(peering));
   }
 
-  private claimsOf({ between, price, pays }: ResolvedPeering): Claim[] {
+  private claimsOf({ between, currency, pays }: PricedPeering): Claim[] {
     const { machines, identities, operators, scenario } = this.world;
-    if (price === undefined) return [];
     const machinesOf = (name: string): Machine[] => machines.filter(({ spec }) => spec.cluster === name);
     const keys = between.map((name) => genesisHash(identities, operators.genesisOf(machinesOf(name)[0])));
-    const account = accountBetween(keys[0], keys[1], price.currency);
+    const account = accountBetween(keys[0], keys[1], currency);
     const placeOf = (name: string): number => scenario.clusters.findIndex((cluster) => cluster.name === name);
     return between.map((name, i) => ({
       cluster: placeOf(name),
@@ -95,9 +98,11 @@ export class Creditors implements Actor {
       isLeft: account.left === keys[i],
       paying: pays?.[1 - i] ?? AT_ONCE,
       bridges: machinesOf(name).filter(({ spec }) => spec.types.includes('bridge')),
-      number: 1,
+      collected: [],
+      receivedMicros: 0,
+      transfers: 0,
+      unconfirmed: [],
       place: 0,
-      levied: 0,
       sentAs: '',
       micros: 0,
       debt: null,
@@ -114,13 +119,21 @@ export class Creditors implements Actor {
     world.schedulePlan(this, Math.max(world.nowUs, 0) + POLL_US, this.claims[slot].creditor, slot);
   }
 
+  /** Each poll goes to the next bridge, because a bridge may be down or behind. */
   act(slot: number): void {
     const claim = this.claims[slot];
-    // Fail over if the previous request got no reply.
-    if (claim.sentAs !== '') claim.place++;
-    const { account, number } = claim;
-    this.say(claim, SETTLEMENT_QUERY, { account, number, untilWallUs: 0, after: '' });
+    claim.place++;
+    this.proceed(claim);
     this.plan(slot);
+  }
+
+  private proceed(claim: Claim): void {
+    if (claim.unconfirmed.length > 0) this.say(claim, REMITTANCE, this.sign(claim, claim.unconfirmed[0]));
+    else this.ask(claim, claim.collected.length + 1);
+  }
+
+  private ask(claim: Claim, number: number): void {
+    this.say(claim, SETTLEMENT_QUERY, { account: claim.account, number, untilWallUs: 0, after: '' });
   }
 
   private say<K extends Kind>(claim: Claim, kind: K, body: BodyFor<K>): void {
@@ -132,85 +145,99 @@ export class Creditors implements Actor {
     const claim = this.claims.find(({ sentAs }) => sentAs === key);
     if (claim === undefined) return;
     claim.sentAs = '';
-    if (kind === SETTLEMENT_PAGE) this.read(claim, body.statement);
+    if (kind === SETTLEMENT_PAGE) this.read(claim, body.number, body.statement);
     else if (kind === REMITTANCE_RESULT && body.fault === '') {
-      claim.number++;
-      this.note(claim);
-      if (claim.debt !== null)
-        Object.assign(claim.debt, { paidUs: this.world.nowUs, paidMicros: claim.micros });
-      claim.debt = null;
+      claim.unconfirmed.shift();
+      if (claim.unconfirmed.length === 0) this.note(claim);
+      else claim.place++;
+      this.proceed(claim);
     }
   }
 
-  /** Records a payment, unless the creditor's own levy funded it. */
-  private note({ cluster, debtor, account, paying, micros }: Claim): void {
-    if (paying.isByLevy === true) return;
-    const { currency } = account;
-    this.remitted.push({ atUs: this.world.nowUs, from: debtor, to: cluster, currency, micros });
+  /** Records a confirmed transfer. It is no income if the creditor's own levy funded it. */
+  private note(claim: Claim): void {
+    const { cluster, debtor, account, paying, micros, debt } = claim;
+    const atUs = this.world.nowUs;
+    debt!.paidUs = atUs;
+    debt!.paidMicros = micros;
+    claim.debt = null;
+    if (paying.isByLevy !== true)
+      this.remitted.push({ atUs, from: debtor, to: cluster, currency: account.currency, micros });
   }
 
-  /** Enters the payment for a signed statement once the debtor has paid. */
-  private read(claim: Claim, statement: Statement | null): void {
-    if (statement === null || statement.signatures.length < 2) return;
-    const { nowUs } = this.world;
-    const { isLeft, paying } = claim;
-    const { leftMicros, rightMicros, wallUs: endWallUs } = statement;
-    const owed = isLeft ? leftMicros - rightMicros : rightMicros - leftMicros;
-    const micros = Math.floor((owed * paying.sharePpm) / ALL_PPM);
-    if (owed > 0) claim.debt ??= this.openDebt(claim, owed, endWallUs - WALL_EPOCH_US);
-    if (micros <= 0) {
-      claim.number++;
-      claim.debt = null;
-    } else if (
-      nowUs >= Math.max(paying.fromUs, endWallUs - WALL_EPOCH_US + paying.afterUs) &&
-      this.hasMoney(claim, micros)
-    ) {
-      claim.micros = micros;
-      const revision = paying.hasCorrections === true ? this.enterWrongTotals(claim, owed) : null;
-      this.say(claim, REMITTANCE, this.sign(claim, micros, revision));
+  /** Collects the next statement. If there is none, checks whether a rival has replaced the last one. */
+  private read(claim: Claim, number: number, statement: Statement | null): void {
+    const { collected } = claim;
+    const isNext = number > collected.length;
+    if (statement === null || statement.signatures.length < 2) {
+      if (isNext && collected.length > 0) this.ask(claim, collected.length);
+      return;
     }
+    const name = nameOf(this.world.identities, 'statement', statement);
+    if ((isNext ? statement.previous : name) !== (collected.at(-1)?.name ?? '')) {
+      collected.pop();
+      this.proceed(claim);
+    } else if (isNext && this.collect(claim, statement, name)) this.proceed(claim);
+  }
+
+  /** Returns true once the debtor has paid what it will for a statement. Payments for a replaced statement count. */
+  private collect(claim: Claim, statement: Statement, name: string): boolean {
+    const { isLeft, paying, collected } = claim;
+    const { leftMicros, rightMicros, wallUs } = statement;
+    const endUs = wallUs - WALL_EPOCH_US;
+    const owed = Math.max(0, isLeft ? leftMicros - rightMicros : rightMicros - leftMicros);
+    const share = Math.floor((owed * paying.sharePpm) / ALL_PPM);
+    const credit = claim.receivedMicros - collected.reduce((sum, one) => sum + one.micros, 0);
+    if (owed > credit) claim.debt ??= this.openDebt(claim, owed - credit, endUs);
+    if (share > credit) {
+      const isDue = this.world.nowUs >= Math.max(paying.fromUs, endUs + paying.afterUs);
+      if (!isDue || !this.hasMoney(claim, share - credit)) return false;
+      this.receive(claim, share - credit);
+    } else claim.debt = null;
+    collected.push({ name, micros: share });
+    return true;
+  }
+
+  private receive(claim: Claim, micros: number): void {
+    claim.micros = micros;
+    claim.receivedMicros += micros;
+    const payment = {
+      isToLeft: claim.isLeft,
+      isReversal: false,
+      repeat: 0,
+      micros,
+      wallUs: WALL_EPOCH_US + this.world.nowUs,
+      reference: `transfer ${++claim.transfers}`,
+    };
+    claim.unconfirmed =
+      claim.paying.hasCorrections === true ? this.enterCarelessly(claim, payment) : [payment];
   }
 
   /**
-   * Enters a total that is too low, and for some statements a full payment and its cancellation. They race with the right
-   * total between the bridges. Returns the revision that the right total needs.
+   * Returns the payments of a careless operator: two instalments, and for every second transfer a mistake and its reversal.
+   * A colleague enters the first instalment at every bridge under another date, and the debtor tries to confirm a payment.
    */
-  private enterWrongTotals(claim: Claim, owed: number): number | null {
+  private enterCarelessly(claim: Claim, whole: Payment): Payment[] {
     const { operators, machines } = this.world;
-    const revision = (claim.number + Math.floor(owed / 1_000)) % 2 === 0 ? null : 1;
+    const first = { ...whole, micros: Math.ceil(whole.micros / 2) };
+    const rest = whole.micros - first.micros;
+    const second = { ...whole, micros: rest, repeat: rest === first.micros ? 1 : 0 };
+    const mistake = { ...whole, reference: `mistaken ${whole.reference}` };
     const debtor = operators.operatorOf(machines.find(({ cluster }) => cluster === claim.debtor)!);
-    const wrong = [
-      ...(revision === null ? [] : [this.sign(claim, owed, null), this.sign(claim, 0, revision)]),
-      this.sign(claim, Math.ceil(claim.micros / 2), revision),
-      // Bridges must refuse an overpayment, and a payment that the debtor confirms.
-      this.sign(claim, owed + 1, revision),
-      this.sign(claim, owed, 2, debtor),
-    ];
-    for (const bridge of claim.bridges)
-      for (const remittance of wrong) operators.say(claim.creditor, bridge, REMITTANCE, remittance);
-    return revision;
+    for (const [i, bridge] of claim.bridges.entries()) {
+      const duplicate = this.sign(claim, { ...first, wallUs: first.wallUs - i - 1 });
+      operators.say(claim.creditor, bridge, REMITTANCE, duplicate);
+      operators.say(claim.creditor, bridge, REMITTANCE, this.sign(claim, whole, debtor));
+    }
+    const corrected = claim.transfers % 2 === 0 ? [mistake, { ...mistake, isReversal: true }] : [];
+    return [first, ...(rest > 0 ? [second] : []), ...corrected];
   }
 
-  private sign(
-    { account, number, creditor }: Claim,
-    micros: number,
-    revision: number | null,
-    operator = creditor,
-  ): Remittance {
-    const { identities, nowUs } = this.world;
-    const terms = {
-      ...account,
-      number,
-      micros,
-      wallUs: WALL_EPOCH_US + nowUs,
-      reference: `${number}`,
-      revision,
-    };
-    return {
-      ...terms,
-      operator,
-      signature: identities.mint(operator, nameOf(identities, 'remittance', terms)),
-    };
+  private sign({ account, creditor }: Claim, payment: Payment, operator = creditor): Remittance {
+    const { identities } = this.world;
+    const terms = termsOfPayment(account, payment);
+    const signature = identities.mint(operator, nameOf(identities, 'remittance', terms));
+    return { ...terms, operator, signature };
   }
 
   private openDebt({ cluster, debtor, account }: Claim, micros: number, issuedUs: number): OpenDebt {
@@ -231,17 +258,31 @@ export class Creditors implements Actor {
 
   /** Returns true if the payment is funded. If the creditor's levy pays, this deducts the amount from it. */
   private hasMoney(claim: Claim, micros: number): boolean {
-    const { paying, number, levied, cluster } = claim;
-    if (paying.isByLevy !== true || levied === number) return true;
+    const { paying, cluster } = claim;
     const { treasurers } = this.world;
-    if (!treasurers.payByLevy(cluster, micros)) {
-      claim.debt!.levyMicros =
-        treasurers.list.find((one) => one.cluster === cluster)?.outlays.levyMicros ?? 0;
-      return false;
-    }
-    claim.levied = number;
-    return true;
+    if (paying.isByLevy !== true || treasurers.payByLevy(cluster, micros)) return true;
+    claim.debt!.levyMicros = treasurers.list.find((one) => one.cluster === cluster)?.outlays.levyMicros ?? 0;
+    return false;
   }
 }
 
 const AT_ONCE: ResolvedPaying = { fromUs: 0, afterUs: 0, sharePpm: ALL_PPM };
+
+export interface PricedPeering {
+  readonly between: ResolvedPeering['between'];
+  readonly pays: ResolvedPeering['pays'];
+  readonly currency: string;
+}
+
+/** Returns one element for each account of a run, including those that an order opens by setting a price. */
+export function pricedPeeringsOf({ peerings, orders = [] }: ResolvedScenario): PricedPeering[] {
+  const accounts = new Map<string, PricedPeering>();
+  for (const terms of [...peerings, ...orders.filter((order) => order.kind === 'peer')]) {
+    if (terms.price === undefined) continue;
+    const { currency } = terms.price;
+    const first = peerings.find((one) => one.between.every((name) => terms.between.includes(name)));
+    const between = first?.between ?? terms.between;
+    accounts.set(`${[...between].sort().join()} ${currency}`, { between, pays: first?.pays, currency });
+  }
+  return [...accounts.values()];
+}

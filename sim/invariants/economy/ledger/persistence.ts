@@ -14,7 +14,7 @@ const EVERY = 4;
 const RECORDS = 2;
 
 /** Extracts the record type from the key of a settlement record. */
-const SORT = /^settlement\/[^/]+\/(entries|statement|items|remittance)\//;
+const SORT = /^settlement\/[^/]+\/(entries|partner|statement|items|remittance)\//;
 
 /** A node's record counts and usage records at its last check. */
 interface Snapshot {
@@ -54,10 +54,12 @@ export class LedgerPersistenceCheck extends InternalCheck {
     const { records } = machine.disk;
     const users = [...(usage?.accounts ?? [])];
     const accounts = [...(settlement?.accounts.values() ?? [])];
+    const batches = flatMap(accounts, (held) => [...held.batches.values()]);
     const known = {
       ledger: ledger?.documents.size ?? 0,
       usage: sumOf(users, ([, account]) => account.records),
-      entries: sumOf(accounts, ({ batches }) => batches.size),
+      entries: batches.filter(({ signature }) => signature === null).length,
+      partner: batches.filter(({ signature }) => signature !== null).length,
       statement: sumOf(accounts, ({ statements }) => statements.length),
       items: sumOf(accounts, ({ settled }) => sumOf([...settled.values()], (pages) => pages.length)),
       remittance: sumOf(accounts, ({ remittances }) => remittances.size),

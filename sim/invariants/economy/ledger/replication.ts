@@ -1,4 +1,3 @@
-import type { Settlement } from '../../../../core/economy/settlement/state.ts';
 import type { UsesAck } from '../../../../core/economy/usage/replication.ts';
 import type { Envelope } from '../../../../core/kernel/envelope.ts';
 import { kindOf, NOTE_DEAD, type NOTED } from '../../../../core/schema/kinds.ts';
@@ -6,7 +5,7 @@ import type { Machine } from '../../../world/machine.ts';
 import type { World } from '../../../world/world.ts';
 import { hasLostData, hasLostPart } from '../../fault-model/history.ts';
 import { onceSettled } from '../../fault-model/limits.ts';
-import { isHonest, ownPeerOf, SUSPECT, worldPeerOf } from '../../support/node-conditions.ts';
+import { isHonest, ownPeerOf, SUSPECT } from '../../support/node-conditions.ts';
 import { InternalCheck, type Sent } from '../../support/invariant.ts';
 import { RECEIPT, usesAt } from '../support/accounts.ts';
 import { isPaidFor } from '../settlement/agreed-prices.ts';
@@ -14,7 +13,7 @@ import { hadOrder } from '../../fault-model/orders.ts';
 
 /** The message in which a node acknowledges that usage records are on its disk. */
 const USES_ACK = kindOf('REPLICATE', 8);
-/** If a cluster has exactly two gateways or two bridges, both nodes of the pair must store all records. */
+/** If a cluster has exactly two gateways, both must store all records. */
 const PAIR = 2;
 
 /** A record that one node wrote and must replicate to another. */
@@ -23,22 +22,19 @@ interface Written {
   /** The writer's boot. A restart clears its replication queue. */
   readonly startCount: number;
   readonly to: Machine;
-  /** The id of a usage record, or the name of a settlement batch. */
+  /** The id of the usage record. */
   readonly id: string;
   readonly atUs: number;
 }
 
-/** Checks that usage records and settlement entries are replicated to a second node (R2-10). */
+/** Checks that usage records are replicated to a second node (R2-10). */
 export class LedgerReplicationCheck extends InternalCheck {
   readonly name = 'usage-replication';
   readonly holds = onceSettled();
   readonly promise =
-    'a node keeps replicating each usage record and border crossing until another node has it on disk, especially when its own disk rejects the write';
+    'a node keeps replicating each usage record until another node has it on disk, especially when its own disk rejects the write';
   readonly watches = { sent: [RECEIPT, USES_ACK], notes: [NOTE_DEAD], ticks: true } as const;
   private uses: Written[] = [];
-  private readonly batches = new Map<string, Written & { length: number; isDone: boolean }>();
-  /** The bridges that had no partner in their cluster record at the previous tick. */
-  private readonly unpaired = new Set<Machine>();
   /** When one node last declared another dead. Nothing is replicated to a dead node. */
   private readonly declaredDeadUs = new Map<string, number>();
 
@@ -53,7 +49,7 @@ export class LedgerReplicationCheck extends InternalCheck {
       this.checkHeld(world, by, body);
       return;
     }
-    const to = partnerOf(world, by, 'gateway');
+    const to = partnerOf(world, by);
     if (to === null || isDeadTo(world, by, to)) return;
     this.uses.push({ by, startCount: by.startCount, to, id: body.id, atUs: world.nowUs });
   }
@@ -73,18 +69,7 @@ export class LedgerReplicationCheck extends InternalCheck {
   override onTick(world: World): void {
     if (!isPaidFor(world)) return;
     this.uses = this.uses.filter((use) => this.isOpen(world, use) && !this.checkUse(world, use));
-    for (const machine of world.own) {
-      if (!isHonest(machine)) continue;
-      this.checkRefused(world, machine);
-      const settlement = machine.node.features.settlement;
-      if (settlement === null) continue;
-      const to = partnerOf(world, machine, 'bridge');
-      const isPaired = to !== null && isListedAt(world, machine, to);
-      if (to !== null)
-        this.checkBatches(world, machine, to, settlement, isPaired && !this.unpaired.has(machine));
-      if (isPaired) this.unpaired.delete(machine);
-      else this.unpaired.add(machine);
-    }
+    for (const machine of world.own) if (isHonest(machine)) this.checkRefused(world, machine);
   }
 
   /** Returns true if the record can and must still be replicated. */
@@ -129,49 +114,6 @@ export class LedgerReplicationCheck extends InternalCheck {
         );
     }
   }
-
-  /**
-   * A bridge sends its crossings only to the bridges in its cluster record, which omits a removed one. After a
-   * readmission, that bridge fetches the earlier crossings by anti-entropy, and the next crossing must be sent again.
-   */
-  private checkBatches(
-    world: World,
-    by: Machine,
-    to: Machine,
-    { accounts }: Settlement,
-    wasPaired: boolean,
-  ): void {
-    const theirs = to.node.features.settlement?.accounts;
-    for (const [account, held] of accounts) {
-      const { growing, batches, uncopied } = held;
-      const length = batches.get(growing)?.length ?? 0;
-      if (length === 0) continue;
-      const key = `${by.index} ${account} ${growing}`;
-      let known = this.batches.get(key);
-      if (known?.startCount !== by.startCount) {
-        known = { by, startCount: by.startCount, to, id: growing, atUs: world.nowUs, length, isDone: false };
-        this.batches.set(key, known);
-      }
-      const has = theirs?.get(account)?.batches.get(growing)?.length ?? 0;
-      // The other bridge may have dropped entries that are settled.
-      known.isDone = !wasPaired || has >= length || (known.isDone && known.length === length);
-      known.length = length;
-      if (known.isDone || !isHonest(to) || !this.isOpen(world, known)) continue;
-      this.checked++;
-      if (!uncopied.some((one) => one.name === growing && worldPeerOf(world, by, one.to) === to.peer))
-        this.violate(
-          world,
-          `${by.spec.name} does not replicate ${length - has} border crossings to ${to.spec.name}`,
-        );
-    }
-  }
-}
-
-/** Returns true if the operators' record of the cluster, as `by` holds it, names `to` as a bridge. */
-function isListedAt(world: World, by: Machine, to: Machine): boolean {
-  const { bridge } = by.node;
-  const listed = bridge?.directory.entries.get(bridge.agreements.own)?.record.bridges ?? [];
-  return listed.some(({ peer }) => worldPeerOf(world, by, peer) === to.peer);
 }
 
 function isDeadTo(world: World, by: Machine, to: Machine): boolean {
@@ -180,9 +122,9 @@ function isDeadTo(world: World, by: Machine, to: Machine): boolean {
   return row < 0 || table!.stateAt(row) > SUSPECT;
 }
 
-/** Returns the other node of this type, if the cluster has exactly two and neither joins or leaves. */
-function partnerOf(world: World, { cluster, peer }: Machine, type: 'gateway' | 'bridge'): Machine | null {
-  const all = world.machines.filter((one) => one.cluster === cluster && one.spec.types.includes(type));
+/** Returns the other gateway, if the cluster has exactly two and neither joins or leaves. */
+function partnerOf(world: World, { cluster, peer }: Machine): Machine | null {
+  const all = world.machines.filter((one) => one.cluster === cluster && one.spec.types.includes('gateway'));
   if (all.length !== PAIR || all.some((one) => !isStaying(world, one))) return null;
   return all.find((one) => one.peer !== peer)!;
 }

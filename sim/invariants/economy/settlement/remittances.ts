@@ -1,76 +1,80 @@
 import type { Remittance } from '../../../../core/economy/ledger/settlement-documents.ts';
-import type { AccountState } from '../../../../core/economy/settlement/state.ts';
-import type { Envelope } from '../../../../core/kernel/envelope.ts';
-import { kindOf, NOTE_PAID, type NOTED } from '../../../../core/schema/kinds.ts';
-import { codeOf } from '../../../../core/wording/reason.ts';
+import { kindOf } from '../../../../core/schema/kinds.ts';
+import type { Machine } from '../../../world/machine.ts';
 import type { World } from '../../../world/world.ts';
 import { ALWAYS } from '../../fault-model/limits.ts';
-import { InternalCheck, type Handled, type Sent } from '../../support/invariant.ts';
-import { accountsAt } from './agreed-prices.ts';
+import { Guarantee, type Handled, type Sent } from '../../support/invariant.ts';
+import { PerBoot } from '../../support/per-boot.ts';
+import { writtenAccounts } from './written-accounts.ts';
 
 const REMITTANCE = kindOf('REQUEST', 12);
 const REMITTANCE_RESULT = kindOf('RESPONSE', 27);
 
-/** Checks the payments that bridges record against the totals that creditors signed (R2-9). */
-export class RemittancesCheck extends InternalCheck {
+/** Checks the payments that bridges store against those that operators have entered (R2-9). */
+export class RemittancesCheck extends Guarantee {
   readonly name = 'remittances-merged';
   readonly holds = ALWAYS;
   readonly promise =
-    'a bridge accepts exactly the valid payments that a creditor signs, and keeps the highest total of the latest revision';
-  readonly watches = { handled: [REMITTANCE], sent: [REMITTANCE_RESULT], notes: [NOTE_PAID] } as const;
-  /** The submitted remittances, by signature. */
-  private readonly signed = new Map<string, Remittance>();
-  /** The remittance that the current step handles, until it is answered. */
-  private submitted: Remittance | null = null;
-  /** Each account's remittances after its last change. A restart replaces the account's state. */
-  private readonly recorded = new WeakMap<AccountState, ReadonlyMap<number, Remittance>>();
+    'a bridge stores only the payments that a creditor has entered, each once, confirms them only when stored, and never drops one';
+  readonly watches = { handled: [REMITTANCE], sent: [REMITTANCE_RESULT], ticks: true } as const;
+  /** By signature: the payments that an operator has entered at a bridge of its own cluster. */
+  private readonly entered = new Map<string, string>();
+  /** The payment of each unanswered request. */
+  private readonly submitted = new Map<string, string>();
+  /** The payments that each bridge had at the last tick. */
+  private readonly stored = new PerBoot(() => new Set<string>());
 
-  override onHandled(_world: World, { body }: Handled<RemittancesCheck>): void {
-    this.submitted = body;
-    this.signed.set(this.submitted.signature, this.submitted);
+  override onHandled({ machines, operators }: World, envelope: Handled<RemittancesCheck>): void {
+    const { from, to, origin, n, body } = envelope;
+    if (!operators.holds(from)) return;
+    this.submitted.set(`${to} ${origin} ${n}`, describePayment(body));
+    if (body.operator === operators.operatorOf(machines[to]))
+      this.entered.set(body.signature, describePayment(body));
   }
 
-  override onSent(world: World, { from, to, body }: Sent<RemittancesCheck>): void {
+  override onSent(world: World, { from, origin, n, body }: Sent<RemittancesCheck>): void {
     const bridge = world.machines[from];
-    const { submitted } = this;
-    // A further copy of a reply, such as a replay, says nothing about the latest remittance.
-    if (submitted === null) return;
-    this.submitted = null;
-    const { fault: error } = body;
-    const { left, right, currency, number, micros, operator } = submitted;
-    const held = accountsAt(bridge).find(
-      ({ account }) => account.left === left && account.right === right && account.currency === currency,
-    );
-    const statement = held?.statements[number - 1];
-    if (statement === undefined || codeOf(error) === 'signer-left-office') return;
+    const payment = this.submitted.get(`${from} ${origin} ${n}`);
+    this.submitted.delete(`${from} ${origin} ${n}`);
+    if (payment === undefined || body.fault !== '' || bridge.adversary !== null) return;
     this.checked++;
-    const isByLeft = (left === bridge.node.bridge!.agreements.own) === (operator === to);
-    const owed = (statement.leftMicros - statement.rightMicros) * (isByLeft ? 1 : -1);
-    const isValid = owed > 0 && micros <= owed;
-    const kept = held!.remittances.get(number);
-    if (isValid && (kept === undefined || compareRemittances(kept, submitted) < 0))
-      this.violate(world, `${bridge.spec.name} does not record a valid payment of statement ${number}`);
-    if (!isValid && kept?.signature === submitted.signature)
-      this.violate(world, `${bridge.spec.name} records an invalid payment of statement ${number}`);
-    if (error === '' && kept?.micros !== micros)
-      this.violate(world, `${bridge.spec.name} acknowledges a total that it does not record`);
+    if (!remittancesAt(bridge).some((one) => describePayment(one) === payment))
+      this.violate(world, `${bridge.spec.name} confirms a payment that it has not stored`);
   }
 
-  override onNoted(world: World, { from }: Envelope<typeof NOTED>): void {
-    const { name } = world.machines[from].spec;
-    for (const held of accountsAt(world.machines[from])) {
-      for (const [number, kept] of held.remittances) {
-        this.checked++;
-        if (compareRemittances(kept, this.signed.get(kept.signature) ?? kept) !== 0)
-          this.violate(world, `${name} records an altered payment of statement ${number}`);
-        if (compareRemittances(kept, this.recorded.get(held)?.get(number) ?? kept) < 0)
-          this.violate(world, `${name} replaces the payment of statement ${number} with an outdated total`);
-      }
-      this.recorded.set(held, new Map(held.remittances));
-    }
+  override onTick(world: World): void {
+    if (this.submitted.size === 0 && this.entered.size === 0) return;
+    for (const machine of world.own) if (writtenAccounts(machine).length > 0) this.check(world, machine);
+  }
+
+  private check(world: World, bridge: Machine): void {
+    const { name } = bridge.spec;
+    const remittances = remittancesAt(bridge);
+    const payments = new Set(remittances.map(describePayment));
+    const before = this.stored.of(bridge);
+    this.checked += remittances.length;
+    if (payments.size < remittances.length) this.violate(world, `${name} counts a payment twice`);
+    if (remittances.some((one) => this.entered.get(one.signature) !== describePayment(one)))
+      this.violate(world, `${name} stores a payment that the creditor has not entered`);
+    if ([...before].some((one) => !payments.has(one))) this.violate(world, `${name} drops a payment`);
+    for (const one of payments) before.add(one);
   }
 }
 
-export function compareRemittances(one: Remittance, other: Remittance): number {
-  return (one.revision ?? 0) - (other.revision ?? 0) || one.micros - other.micros;
+export function remittancesAt(bridge: Machine): Remittance[] {
+  return writtenAccounts(bridge).flatMap(({ remittances }) => remittances);
+}
+
+/** Remittances that differ only in their date or signer confirm the same payment. */
+export function describePayment({ left, right, currency, micros, reference, payment }: Remittance): string {
+  return [
+    left,
+    right,
+    currency,
+    micros,
+    reference,
+    payment?.isToLeft,
+    payment?.isReversal,
+    payment?.repeat,
+  ].join();
 }

@@ -1,9 +1,10 @@
 import type {
   Account,
+  Entry,
+  Remittance,
   Statement,
   StatementItem,
 } from '../../../../core/economy/ledger/settlement-documents.ts';
-import type { Batch } from '../../../../core/economy/settlement/state.ts';
 import type { Machine } from '../../../world/machine.ts';
 import { READY } from '../../support/node-conditions.ts';
 import { writtenBy, type WrittenRecords } from '../../support/written-records.ts';
@@ -11,7 +12,8 @@ import { writtenBy, type WrittenRecords } from '../../support/written-records.ts
 /** One account with another cluster, as a bridge has written it. */
 export interface WrittenAccount {
   readonly account: Account;
-  readonly batches: Map<string, Batch>;
+  readonly entries: Entry[];
+  readonly remittances: Remittance[];
   /** Oldest first, up to the first gap. `lastKey` is the disk key of the last one. */
   readonly statements: Statement[];
   lastKey: string;
@@ -33,12 +35,20 @@ export function writtenAccounts(machine: Machine): readonly WrittenAccount[] {
 function groupRecords({ settlement }: WrittenRecords): WrittenAccount[] {
   const accounts = new Map<string, WrittenAccount>();
   for (const key of [...settlement.keys()].sort((left, right) => (left < right ? -1 : 1))) {
-    const { account, batch, statement, page } = settlement.get(key)!;
+    const { account, batch, statement, page, remittance } = settlement.get(key)!;
     const [, name] = key.split('/');
     if (!accounts.has(name))
-      accounts.set(name, { account, batches: new Map(), statements: [], lastKey: '', settled: new Map() });
+      accounts.set(name, {
+        account,
+        entries: [],
+        remittances: [],
+        statements: [],
+        lastKey: '',
+        settled: new Map(),
+      });
     const held = accounts.get(name)!;
-    if (batch !== null) held.batches.set(batch.name, batch.entries);
+    if (batch !== null) held.entries.push(...batch.entries);
+    if (remittance !== null) held.remittances.push(remittance);
     if (page !== null)
       held.settled.set(page.statement, [...(held.settled.get(page.statement) ?? []), ...page.items]);
     if (statement?.number !== held.statements.length + 1) continue;
