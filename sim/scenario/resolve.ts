@@ -1,4 +1,5 @@
 import { readParameters, parametersSchema } from './base/parameters-schema.ts';
+import { checkTimers } from './base/timer-limits.ts';
 import { DEFAULT_PARAMETERS, type Parameters } from '../../core/schema/parameters.ts';
 import { streamsOnlyTraces, TRACE_PIECE_US } from '../base/stream-pieces.ts';
 import { MAX_MODELS } from '../../core/schema/manifest.ts';
@@ -151,6 +152,7 @@ export function resolveSections(
   // Treat an invalid duration as infinite, to avoid follow-on errors about times after the end.
   const durationUs = duration ?? Number.MAX_SAFE_INTEGER;
   const changed = readParameters(reader.single('parameters', parametersSchema)?.value ?? {});
+  checkTimers(changed, new SourcePath(reader.main, ['parameters']), { durationUs, nodes, problems });
   const billed = { ...DEFAULT_PARAMETERS, ...defaultBilling(durationUs, changed), ...changed };
   const { maxDeadlineUs } = billed;
   const town = { durationUs, maxDeadlineUs, regions, models, demands, clusters, nodes, topology, problems };
@@ -320,6 +322,7 @@ function checkClusters(
     const place = [...models.values()][MAX_MODELS].place;
     problems.addOfKey(place, `this is model ${MAX_MODELS + 1}`, `at most ${MAX_MODELS} models`);
   }
+  const peered = new Set(peerings.flatMap(({ between }) => between));
   for (const { name, place, value } of clusters.values()) {
     const own = nodes.get(name) ?? null;
     if (value === null) continue;
@@ -328,7 +331,7 @@ function checkClusters(
     const has = (type: string): boolean => own.some(({ types }) => types.includes(type));
     if (!has('index'))
       problems.addOfKey(place.at('nodes'), `${name} has no index node`, 'at least one node of type index');
-    if (!has('bridge') && peerings.some(({ between }) => between.includes(name)))
+    if (!has('bridge') && peered.has(name))
       problems.addOfKey(
         place.at('nodes'),
         `${name} has a peering and no bridge`,

@@ -13,6 +13,7 @@ import { Columns, footerNotes } from './names.ts';
 import type { ResolvedSeries } from './resolved-data.ts';
 
 const TIME_NAMES = withUnits(['time', 'timestamp', 'datetime', 'datetime utc', 'date', 'hour', 't']);
+const MAX_REPEATS = 1_000_000;
 
 interface Point {
   readonly line: number;
@@ -56,7 +57,16 @@ export function resolveSeries(
       describeSpan(timeline, new Range().add(times.us)),
     ]);
     problems.notes.push(...footerNotes(table, name));
-    if (series.repeat !== undefined) return repeated(points, Math.ceil(series.repeat / timeline.speed));
+    if (series.repeat !== undefined) {
+      const repeatUs = Math.ceil(series.repeat / timeline.speed);
+      const repeats = Math.floor(durationUs / repeatUs);
+      if (repeats > MAX_REPEATS)
+        throw new DataError(
+          0,
+          `the series would repeat ${repeats} times, and the limit is ${MAX_REPEATS}; raise "repeat"`,
+        );
+      return repeated(points, repeatUs);
+    }
     const first = points[0];
     const last = points.at(-1)!;
     // The last point is taken to last as long as the one before it.

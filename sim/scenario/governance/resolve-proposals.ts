@@ -1,3 +1,5 @@
+import { readParameters } from '../base/parameters-schema.ts';
+import { checkTimers } from '../base/timer-limits.ts';
 import { numberOfChange } from '../../../core/governance/documents/changes.ts';
 import { MAX_CHANGES } from '../../../core/governance/documents/documents.ts';
 import {
@@ -49,6 +51,7 @@ export function resolveProposals(items: readonly Item[], stage: ProposalScope): 
       const newcomer = stage.homes.length + newcomers;
       const changes = changesOf(proposal, { ...stage, newcomer, candidates });
       checkChanges(proposal, changes, place, stage);
+      checkTimers(readParameters(proposal.parameters ?? {}), place.at('parameters'), stage);
       return {
         atUs: proposal.at,
         by: proposal.by ?? 1,

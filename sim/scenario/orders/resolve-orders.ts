@@ -4,6 +4,7 @@ import type { ResolveContext } from '../faults/fault-context.ts';
 import { countMembers, type People } from './member-count.ts';
 import { ORDER_KINDS, type WrittenOrder } from './order-schema.ts';
 import { readParameters } from '../base/parameters-schema.ts';
+import { checkTimers } from '../base/timer-limits.ts';
 import { resolveNodeNames } from '../places/resolve-node-names.ts';
 import { exportsOf, priceOf } from '../places/resolve-peerings.ts';
 import { inWrittenOrder, sourcePathOfName, resolvePlaces, resolveSides } from '../places/resolve-places.ts';
@@ -122,13 +123,11 @@ const RESOLVE: Resolve = {
   leave: toNodes,
   drain: toNodes,
   supplyDocuments: toNodes,
-  set: ({ nodes, parameters }, place, stage) => [
-    {
-      kind: 'set',
-      nodes: resolveNodeNames(nodes, place.at('nodes'), stage),
-      parameters: readParameters(parameters),
-    },
-  ],
+  set: ({ nodes, parameters: written }, place, stage) => {
+    const parameters = readParameters(written);
+    checkTimers(parameters, place.at('parameters'), stage);
+    return [{ kind: 'set', nodes: resolveNodeNames(nodes, place.at('nodes'), stage), parameters }];
+  },
   inviteTester: toNodes,
   inviteMember: toGateways,
   refuseMember: toGateways,

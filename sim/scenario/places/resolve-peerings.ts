@@ -16,6 +16,9 @@ interface PeeringContext {
   readonly problems: Problems;
 }
 
+/** A full mesh of 1,000 clusters fits. */
+const MAX_PEERINGS = 500_000;
+
 type Written = string[][] | WrittenPeering;
 type Paying = NonNullable<WrittenPeering['pays']>[string];
 
@@ -32,13 +35,20 @@ export function resolvePeerings(
   const names = [...ground.clusters.keys()];
   const written = peerings?.value ?? null;
   if (peerings === null || written === null) return [];
-  if (written === 'full-mesh')
+  if (written === 'full-mesh') {
+    if (exceedsLimit(countPairs(names, names), peerings.place, ground)) return [];
     return names.flatMap((left, i) => names.slice(i + 1).map((right) => defaultPeering(left, right, ground)));
+  }
+  const ranks = new Map(names.map((name, i) => [name, i]));
+  let count = 0;
   const found = new Map<string, { readonly peering: ResolvedPeering; readonly hasTerms: boolean }>();
-  (written as Written[]).forEach((entry, i) => {
+  for (const [i, entry] of (written as Written[]).entries()) {
     const place = peerings.place.at(i);
     const hasTerms = !Array.isArray(entry);
-    const pairs = pairsOf(entry, place, names, ground);
+    const sides = sidesOf(entry, place, ground);
+    count += countPairs(...sides);
+    if (exceedsLimit(count, place, ground)) return [];
+    const pairs = pairsOf(...sides, ranks);
     for (const [left, right] of pairs) {
       const key = `${left} ${right}`;
       const before = found.get(key);
@@ -53,28 +63,43 @@ export function resolvePeerings(
         );
     }
     if (hasTerms) checkTerms(entry, pairs.flat(), place, ground);
-  });
+  }
   return [...found.values()].map(({ peering }) => peering);
 }
 
-function pairsOf(
+function sidesOf(
   entry: Written,
   place: SourcePath,
-  names: readonly string[],
-  ground: PeeringContext,
-): [string, string][] {
-  const { clusters, problems } = ground;
+  { clusters, problems }: PeeringContext,
+): [string[], string[]] {
   const [sides, where] = Array.isArray(entry) ? [entry, place] : [entry.between, place.at('between')];
   const [lefts, rights] = resolveSides(sides, [where.at(0), where.at(1)], clusters, problems);
+  if (lefts.length === 1 && rights.length === 1 && lefts[0] === rights[0])
+    problems.add(where, `a peering of ${lefts[0]} with itself`, 'two clusters');
+  return [lefts, rights];
+}
+
+/** Counts the pairs without listing them. Clusters on both sides form each pair twice, and none with themselves. */
+function countPairs(lefts: readonly string[], rights: readonly string[]): number {
+  const shared = lefts.length + rights.length - new Set([...lefts, ...rights]).size;
+  return lefts.length * rights.length - (shared * (shared + 1)) / 2;
+}
+
+function exceedsLimit(count: number, place: SourcePath, { problems }: PeeringContext): boolean {
+  if (count > MAX_PEERINGS)
+    problems.add(place, `the scenario has ${count} peerings`, `at most ${MAX_PEERINGS}`);
+  return count > MAX_PEERINGS;
+}
+
+function pairsOf(
+  lefts: readonly string[],
+  rights: readonly string[],
+  ranks: ReadonlyMap<string, number>,
+): [string, string][] {
   const pairs = new Set<string>();
-  for (const left of lefts) {
-    for (const right of rights) {
-      if (left !== right)
-        pairs.add([left, right].sort((a, b) => names.indexOf(a) - names.indexOf(b)).join(' '));
-      else if (lefts.length === 1 && rights.length === 1)
-        problems.add(where, `a peering of ${left} with itself`, 'two clusters');
-    }
-  }
+  for (const left of lefts)
+    for (const right of rights)
+      if (left !== right) pairs.add([left, right].sort((a, b) => ranks.get(a)! - ranks.get(b)!).join(' '));
   return [...pairs].map((pair) => pair.split(' ') as [string, string]);
 }
 
