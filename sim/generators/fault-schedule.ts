@@ -42,6 +42,7 @@ import { drawTransfers } from './pods/transfers.ts';
 import type { PodTransfers } from '../scenario/pods/resolved-pods.ts';
 import { BoundedSchedule, namedBounds, withoutSwarm } from './base/bounds.ts';
 import {
+  degradesPodHosts,
   drawUntil,
   profileOf,
   uses,
@@ -50,6 +51,7 @@ import {
   mayLosePods,
   replacesPodHost,
 } from './profiles.ts';
+import { drawDegradedHosts } from './pods/degraded-hosts.ts';
 import { withAudits } from './audits.ts';
 import { withNeededBoards } from '../scenario/governance/bridge-removals.ts';
 import { withBoards } from './boards.ts';
@@ -120,7 +122,8 @@ export function drawFaultSchedule(loaded: ResolvedScenario, seed: number): Storm
   const profile = profileOf(scenario, seed);
   const { feature, isQuiet } = profile;
   const isWindowed = (bounds.fromUs ?? bounds.untilUs) !== undefined;
-  const mostFaults = Math.min(bounds.most ?? Infinity, isQuiet ? FEW_FAULTS : Infinity);
+  const isDegraded = degradesPodHosts(scenario, seed);
+  const mostFaults = Math.min(bounds.most ?? Infinity, isDegraded ? 1 : isQuiet ? FEW_FAULTS : Infinity);
   const mostAdversaries = isQuiet ? 0 : (bounds.malice ?? Infinity);
   const schedule = new BoundedSchedule({ ...bounds, most: mostFaults });
 
@@ -147,6 +150,7 @@ export function drawFaultSchedule(loaded: ResolvedScenario, seed: number): Storm
   const recoveryUs = scenario.calm?.fromUs ?? Infinity;
   const window = endedBy(isWindowed ? swarmOf(loaded) : { ...swarmOf(shortened), ...bounds }, recoveryUs);
   const draft = { seed, profile, window, schedule };
+  if (isDegraded) schedule.add({ faults: drawDegradedHosts(shortened, window, seed) });
 
   const { catalogue, askHabits, ...releases }: ReturnType<typeof drawReleases> = uses(profile, 'models')
     ? drawUntil(
@@ -175,8 +179,8 @@ export function drawFaultSchedule(loaded: ResolvedScenario, seed: number): Storm
   const homeFaults = uses(profile, 'requests', 'membership', 'pods', 'models')
     ? drawHomeNetwork(varied, window, seed).filter((fault) => schedule.add({ faults: [fault] }))
     : [];
-  // Answers are due despite missing paths only while nothing else disturbs the cluster.
-  const staysSettled = isQuiet && homeFaults.length > 0;
+  // Answers are due despite missing paths or degraded hosts only while nothing else disturbs the cluster.
+  const staysSettled = isDegraded || (isQuiet && homeFaults.length > 0);
 
   const most = Math.min(
     window.most,

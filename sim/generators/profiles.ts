@@ -60,6 +60,11 @@ export function replacesPodHost({ feature }: Profile, seed: number): boolean {
   return feature === 'pods' && seed % CYCLE.length === 12;
 }
 
+/** Returns true for the two seeds of each cycle whose only fault is a full or stalled pod host, if the scenario has pods. */
+export function degradesPodHosts({ pods }: ResolvedScenario, seed: number): boolean {
+  return pods !== undefined && [8, 19].includes(seed % CYCLE.length);
+}
+
 /** Keys of the random streams. */
 const PROFILE = 303;
 const RETRIES = 304;
@@ -67,7 +72,7 @@ const MAX_TRIES = 24;
 
 export function profileOf(scenario: ResolvedScenario, seed: number): Profile {
   const name = CYCLE[seed % CYCLE.length];
-  const isQuiet = name.includes('quiet');
+  const isQuiet = name.includes('quiet') || degradesPodHosts(scenario, seed);
   const isLong = name.includes('long');
   if (name !== 'focused') return { isQuiet, isLong, feature: null, hasAdversaries: !isQuiet };
   const draw = (key: number, count: number): number =>

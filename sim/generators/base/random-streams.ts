@@ -28,6 +28,7 @@ export const STREAM_KEYS = {
   chunkFaults: 621,
   slowTransfers: 1721,
   homeHosts: 1722,
+  degradedHosts: 1790,
   lostRecords: 627,
   soleHostRestores: 6114,
   podAbsences: 631,

@@ -249,7 +249,6 @@ const POD_FAULTS: readonly TargetedFaultGenerator[] = [
   outrunHost,
   outrunHost,
   fillDisk,
-  fillDisk,
   hangDisk,
   holdUpDeletions,
   rotDisk,

@@ -15,9 +15,9 @@ function seedsOf(name: string, changes: Partial<ResolvedScenario> = {}) {
 describe('seed profiles', function () {
   this.timeout(60_000);
 
-  it('give a fifth of the seeds at most two faults and no adversary', () => {
+  it('give a quarter of the seeds with pods at most two faults and no adversary', () => {
     const quiet = seedsOf('small-world').filter(({ isQuiet }) => isQuiet);
-    expect(quiet).to.have.length(12);
+    expect(quiet).to.have.length(15);
     expect(Math.max(...quiet.map(({ faults }) => faults.length))).to.equal(2);
     expect(quiet.flatMap(({ malice: adversaries }) => adversaries)).to.deep.equal([]);
   });
