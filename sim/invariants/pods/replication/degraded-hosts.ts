@@ -1,4 +1,4 @@
-import { POD_WRITE } from '../../../../core/schema/kinds.ts';
+import { POD_WRITE, REFUSED } from '../../../../core/schema/kinds.ts';
 import { codeOf, explain } from '../../../../core/wording/reason.ts';
 import type { PodRequest } from '../../../people/pods/owned-pod.ts';
 import type { Machine } from '../../../world/machine.ts';
@@ -8,12 +8,12 @@ import { losesMessages } from '../../fault-model/impediments.ts';
 import { NEWS_US, onceSettled } from '../../fault-model/limits.ts';
 import { isInService, isSettled } from '../../fault-model/settled.ts';
 import { CANCELLED } from '../../support/constants.ts';
-import { Guarantee, OK } from '../../support/invariant.ts';
+import { Guarantee, OK, type Sent } from '../../support/invariant.ts';
 import { parameterRangesOf, READY } from '../../support/node-conditions.ts';
 import { nameOf } from '../../support/pod-policies.ts';
 import { podHostsOf } from '../../support/stored-data.ts';
 import { isKnown } from '../support/replica-counts.ts';
-import { FEW_REQUESTS, hasRoom, isDue, type PodOperation } from './expected-service.ts';
+import { FEW_REQUESTS, hasFewRecords, hasRoom, isDue, type PodOperation } from './expected-service.ts';
 
 const REQUEST_LIMITS: readonly unknown[] = [
   'gateway-pod-request-limit',
@@ -32,11 +32,20 @@ export class DegradedHostsCheck extends Guarantee {
   override readonly subject = 'pods';
   readonly promise =
     'a write succeeds if enough eligible pod hosts have room, although other hosts are full or their disks stall';
-  readonly watches = { ticks: true } as const;
+  readonly watches = { sent: [REFUSED], ticks: true } as const;
   private next = 0;
   private open: PodRequest[] = [];
   /** When a node of each cluster was last starting. A full or stalled disk prolongs a start. */
   private readonly startingUs = new Map<number, number>();
+  /** The writes that met a limit on open requests which is low enough to be reached. */
+  private readonly crowded = new WeakSet<PodRequest>();
+
+  override onSent(world: World, envelope: Sent<DegradedHostsCheck>): void {
+    if (!REQUEST_LIMITS.includes(codeOf(envelope.body.detail))) return;
+    const request = world.podOwners.requestOf(envelope);
+    if (request !== null && parameterRangesOf(world)[0].maxPodRequests <= FEW_REQUESTS)
+      this.crowded.add(request);
+  }
 
   override onTick(world: World): void {
     const { requests, pods } = world.podOwners;
@@ -56,8 +65,7 @@ export class DegradedHostsCheck extends Guarantee {
     const cluster = world.podOwners.clusterOf(person);
     // Owners abandon some uploads by choice.
     if (code === CANCELLED || askedOf.length === 0 || !this.isCalm(world, cluster, askedUs)) return;
-    const [{ maxPodRequests }] = parameterRangesOf(world);
-    if (maxPodRequests <= FEW_REQUESTS && REQUEST_LIMITS.includes(codeOf(reason))) return;
+    if (this.crowded.has(request)) return;
 
     const operations = askedOf.map((peer): PodOperation => ({
       gateway: world.machines[peer],
@@ -68,10 +76,11 @@ export class DegradedHostsCheck extends Guarantee {
       atUs: askedUs,
     }));
     const hosts = podHostsOf(world, cluster);
+    if (!hosts.every((host) => isKnown(world, host) && hasFewRecords(host, pod))) return;
     const isAble = (host: Machine): boolean =>
       !hadDiskTrouble(world, host, askedUs - NEWS_US) && hasRoom(world, operations[0], [host]);
     const able = hosts.filter(isAble);
-    if (able.length === hosts.length || !hosts.every((host) => isKnown(world, host))) return;
+    if (able.length === hosts.length) return;
     if (!operations.every((one) => isDue(world, one, { up: able, isWhole: true }))) return;
     this.checked++;
     if (code === OK) return;

@@ -119,17 +119,19 @@ function canGive(host: Machine, operation: PodOperation): boolean {
 /** Returns true if every host has room for the whole pod plus one more write or receipt. */
 export function hasRoom(world: World, { pod, kind, atUs }: PodOperation, hosts: readonly Machine[]): boolean {
   const bytes = bytesOf(world, pod) + 2 * world.scenario.pods![pod.group].sizeBytes;
-  const isHeld = pod.policies.some(isHold);
   return hosts.every((host) => {
-    const { versions = [], receipts = [] } = copyOn(host, pod.id) ?? {};
-    const last = isHeld
-      ? versions.filter(({ dot }) => !versions.some(({ context }) => isSeenBy(context, dot)))
-      : versions;
-    const isFew =
-      last.length < MOST_SIBLINGS && versions.length < MOST_VERSIONS && receipts.length < MOST_RECEIPTS;
     const isFull = world.faultModel.space.lacks(host, pod, kind === POD_WRITE ? 'write' : 'replica', atUs);
-    return isFew && !isFull && bytes <= host.spec.podStorage!.maxPodBytes;
+    return hasFewRecords(host, pod) && !isFull && bytes <= host.spec.podStorage!.maxPodBytes;
   });
+}
+
+/** Returns true if the host's replica is well below the limits on a pod's versions and receipts. */
+export function hasFewRecords(host: Machine, pod: OwnedPod): boolean {
+  const { versions = [], receipts = [] } = copyOn(host, pod.id) ?? {};
+  const last = pod.policies.some(isHold)
+    ? versions.filter(({ dot }) => !versions.some(({ context }) => isSeenBy(context, dot)))
+    : versions;
+  return last.length < MOST_SIBLINGS && versions.length < MOST_VERSIONS && receipts.length < MOST_RECEIPTS;
 }
 
 function isWriteDue(
