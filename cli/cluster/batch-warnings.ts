@@ -25,10 +25,7 @@ export function findBatchWarnings(agenda: RenewalAgenda, terms: BatchTerms): str
   return [...warnings, ...terms.peerings.flatMap((peering) => findPriceChanges(board, peering))];
 }
 
-/**
- * New terms replace the earlier ones completely, so an offer without a price makes the service free. A new price has a
- * cost too: the bridges learn of it at different moments, and a statement omits the answers that they price differently.
- */
+/** New terms replace the earlier ones completely, so an offer without a price makes the service free. */
 function findPriceChanges(board: Board, offer: PeeringTerms): string[] {
   const other = offer.left.genesis === board.genesis ? offer.right : offer.left;
   const current = relationsOf(board).find(
@@ -44,7 +41,7 @@ function findPriceChanges(board: Board, offer: PeeringTerms): string[] {
     if (!offer.price || newMicros === 0)
       return `these terms make ${cluster}'s models free of charge, instead of ${oldPrice} per 1,000 tokens. To keep a price, offer terms with --price.`;
     if (newMicros === oldMicros && offer.price.currency === currency) return [];
-    return `these terms change ${cluster}'s price from ${oldPrice} to ${formatAmount(newMicros, offer.price.currency)} per 1,000 tokens. Answers that end while only one cluster's bridge knows the new price are not billed, so give the last signature at a quiet time.`;
+    return `these terms change ${cluster}'s price from ${oldPrice} to ${formatAmount(newMicros, offer.price.currency)} per 1,000 tokens.`;
   });
 }
 

@@ -108,11 +108,8 @@ describe('a bridge that was removed by vote', function () {
     expect(await isAccepted(nice)).to.equal(false);
   });
 
-  it('makes `ledger settle` warn that the figures omit its records', async () => {
-    await expectDebts(/may be incomplete: .*removed.*\(france\/lyon, france\/nice\).* not paid/);
-    await expectDebts(/new bridge needs up to a minute/);
-    const { out } = await eventually('the debts', () => must('ledger', 'settle', '--json', ...byAnn));
-    expect(JSON.parse(out).incomplete).to.contain('france/nice');
+  it('leaves no warning in `ledger settle` once the new bridge has compared its records', async () => {
+    await expectDebts(/^(?!.*incomplete).*no open debts/s);
   });
 
   it('status and `appoint` advise only a recovery after the only validator is removed too', async () => {

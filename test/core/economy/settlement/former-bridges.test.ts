@@ -1,6 +1,7 @@
 import { expect } from 'chai';
 import { nameOf } from '../../../../core/economy/ledger/names.ts';
-import { hashItems, PERIODS } from '../../../../core/economy/settlement/state.ts';
+import { hashItems } from '../../../../core/economy/settlement/state.ts';
+import { KEPT_STATEMENTS } from '../../../../core/economy/settlement/unsettled.ts';
 import { REQUEST_MICROS, TradingClusters } from './trading-clusters.ts';
 
 describe('statements of a bridge that the cluster record has dropped', () => {
@@ -29,13 +30,13 @@ describe('statements of a bridge that the cluster record has dropped', () => {
       });
 
       it('are recovered from the partner after all copies are lost, and settlement continues', () => {
-        tradeFor(PERIODS + 2, heir);
+        tradeFor(KEPT_STATEMENTS + 2, heir);
         trade.rig.crash(signer);
         trade.wipe(heir);
         trade.keepOnly(cluster, heir);
         trade.months(1);
         tradeFor(2, heir);
-        expect(requestsOwedAt(heir, partner)).to.equal(PERIODS + 4);
+        expect(requestsOwedAt(heir, partner)).to.equal(KEPT_STATEMENTS + 4);
         expect(trade.statements(heir, partner)).to.deep.equal(trade.statements(`${partner}-1`, cluster));
       });
 
@@ -76,6 +77,7 @@ describe('statements of a bridge that the cluster record has dropped', () => {
             leftMicros: items[0]!.micros,
             rightMicros: 0,
             count: 1,
+            issuedWallUs: null,
             items: hashItems({ node: trade.rig.node(name) } as never, [items]),
           };
           const signatures = held.statements[0]!.signatures.map(({ bridge }) => ({

@@ -5,7 +5,7 @@ const STATEMENTS = [{ number: 1 }, { number: 2 }];
 
 /** Returns the statement that a reader receives. `writing` is nonzero while the last one is being stored. */
 function read(number: number, writing: number): unknown {
-  const held = { statements: STATEMENTS, settled: new Map(), remittances: new Map(), offer: null, writing };
+  const held = { statements: STATEMENTS, settled: new Map(), offer: null, writing };
   const pages: SettlementPage[] = [];
   const step = { reply: (_to: unknown, _kind: number, page: SettlementPage) => pages.push(page) };
   sendPage(step as never, held as never, { number, after: '' } as never, { from: 1 } as never);

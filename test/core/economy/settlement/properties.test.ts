@@ -130,7 +130,7 @@ class FaultyTrade {
 
 describe('settlement under random faults', () => {
   itProperty(
-    'R2-9: gives all bridges the same statements, and settles no request twice',
+    'R2-9: gives all bridges the same statements, and settles each delivered answer once',
     moves,
     (script) => {
       const affected = new FaultyTrade();
@@ -145,6 +145,10 @@ describe('settlement under random faults', () => {
       const ids = chains[0]!.flatMap((name) => settled.get(name)!);
       expect(new Set(ids).size, 'once').to.equal(ids.length);
       expect(ids.length).to.be.at.most(affected.served);
+      // Only a disk loss can take an entry, and here only if the network has dropped its copies too.
+      const has = (...faults: Move['fault'][]): boolean => script.some(({ fault }) => faults.includes(fault));
+      if (!has('wipe', 'restore') || !has('cut', 'lose', 'delay'))
+        expect(ids.length).to.be.at.least(trade.delivered);
       const count = trade
         .statements('france-1', 'spain')
         .reduce((sum, one) => sum + one.leftMicros + one.rightMicros, 0);

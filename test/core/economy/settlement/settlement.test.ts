@@ -1,20 +1,22 @@
 import { expect } from 'chai';
 import { copyEnvelope, Envelope } from '../../../../core/kernel/envelope.ts';
 import { nameOf } from '../../../../core/economy/ledger/names.ts';
+import type { Entry } from '../../../../core/economy/ledger/settlement-documents.ts';
+import { hashItems, type SettlementStep } from '../../../../core/economy/settlement/state.ts';
+import { ACCOUNT_SYNC } from '../../../../core/economy/settlement/sync.ts';
 import {
-  hashItems,
-  PERIODS,
-  type Entry,
-  type SettlementStep,
-} from '../../../../core/economy/settlement/state.ts';
+  CLAIM_STATEMENTS,
+  KEPT_STATEMENTS,
+  noteStatementsChanged,
+} from '../../../../core/economy/settlement/unsettled.ts';
 import {
   SETTLEMENT_QUERY,
   SETTLEMENT_PAGE,
   SETTLEMENT_STATUS,
   type SettlementPage,
 } from '../../../../core/economy/settlement/messages.ts';
-import { ANSWER, CROSS, DRAIN } from '../../../../core/schema/kinds.ts';
-import { ENTRIES, ENTRIES_SYNC } from '../../../../core/economy/settlement/crossings.ts';
+import { ANSWER, DRAIN } from '../../../../core/schema/kinds.ts';
+import { ENTRIES } from '../../../../core/economy/settlement/copies.ts';
 import { withOperatorTerms } from '../../../../core/trust/genesis.ts';
 import { envelopeOf, SECOND_US } from '../../../support/rig.ts';
 import { TradingClusters, MONTH_US, PRICE_MICROS, REQUEST_MICROS } from './trading-clusters.ts';
@@ -48,7 +50,7 @@ describe('settlement between clusters', () => {
     trade.rig.drops = () => false;
   };
 
-  it('R2-9: settles requests that both sides recorded once, in an identical statement', () => {
+  it('R2-9: settles each request once, in an identical statement', () => {
     trade.serve('france', 'spain', 5);
     trade.serve('spain', 'france', 2, 'spain-2');
     trade.months(2);
@@ -103,35 +105,34 @@ describe('settlement between clusters', () => {
     trade.serve('france', 'spain');
     trade.months(1);
     expect(trade.held('france-1', 'spain')!.batches.size).to.be.above(0);
-    expect([ENTRIES, ENTRIES_SYNC, SETTLEMENT_STATUS].filter((kind) => kinds.has(kind))).to.deep.equal([]);
+    expect([ENTRIES, ACCOUNT_SYNC, SETTLEMENT_STATUS].filter((kind) => kinds.has(kind))).to.deep.equal([]);
   });
 
-  it('R2-9: carries a request that only one side recorded for three periods, then drops it', () => {
+  it('R2-9: carries a request that the debtor has not signed for three periods, then drops it', () => {
     losingAnswers(() => trade.serve('france', 'spain'));
     trade.serve('france', 'spain');
-    for (let month = 1; month <= PERIODS; month++) {
+    for (let month = 1; month <= CLAIM_STATEMENTS; month++) {
       trade.months(1);
       expect(owedToSpain()).to.equal(1);
       const [spain] = trade.bridgesOf('spain', 'france');
-      expect(trade.openCount(spain!, 'france'), `month ${month}`).to.equal(month < PERIODS ? 1 : 0);
+      expect(trade.openCount(spain!, 'france'), `month ${month}`).to.equal(month < CLAIM_STATEMENTS ? 1 : 0);
       expect(trade.statements(spain!, 'france'), 'one statement per period').to.have.length(month);
       for (const node of ALL) expect(trade.held(node, otherOf(node))!.offer, node).to.equal(null);
     }
   });
 
-  it('R2-10: pauses while a signing bridge is down, without interrupting service', () => {
-    trade.serve('france', 'spain', 2);
-    trade.months(0.2);
-    const [signer, other] = trade.bridgesOf('spain', 'france');
-    trade.rig.crash(signer!);
-    trade.months(3);
-    trade.serve('france', 'spain', 2);
-    expect(trade.statements(other!, 'france')).to.have.length(0);
-    trade.rig.boot(signer!);
-    trade.rig.pump();
-    trade.months(2);
-    expect(owedToSpain()).to.equal(4);
-  });
+  for (const cluster of ['france', 'spain'])
+    it(`R2-9: lets another bridge sign while the first bridge of ${cluster} is down`, () => {
+      trade.serve('france', 'spain', 2);
+      trade.months(0.2);
+      const [first, other] = trade.bridgesOf(cluster, otherOf(cluster));
+      trade.rig.crash(first!);
+      trade.months(1.2);
+      expect(trade.statements(other!, otherOf(cluster)).map(({ count }) => count)).to.deep.equal([2]);
+      trade.rig.boot(first!);
+      trade.months(0.5);
+      expect(owedToSpain()).to.equal(2);
+    });
 
   it('R2-10: arrives at the same debt after a partition of several periods', () => {
     trade.serve('france', 'spain', 3);
@@ -162,28 +163,6 @@ describe('settlement between clusters', () => {
     expect(owedToSpain()).to.equal(3);
   });
 
-  it('R2-9: does not apply a delayed empty page to the next period', () => {
-    const monthUs = 20 * SECOND_US;
-    trade = new TradingClusters(['france', 'spain'], { billingMonthUs: monthUs });
-    const { rig } = trade;
-    const late: Envelope[] = [];
-    rig.drops = (envelope) => {
-      if (envelope.kind === SETTLEMENT_PAGE) late.push(copyEnvelope(envelope, new Envelope()));
-      return envelope.kind === SETTLEMENT_PAGE;
-    };
-    while (late.length === 0) rig.advance(SECOND_US);
-    rig.advance(SECOND_US);
-    trade.serve('france', 'spain');
-    const wallUs = rig.nowUs + rig.wallOffsetUs;
-    rig.advance(monthUs - 3 * SECOND_US);
-    rig.drops = () => false;
-    rig.wire.push(...late);
-    rig.pump();
-    rig.advance(3 * monthUs);
-    const [statement] = trade.statements('france-1', 'spain');
-    expect(statement!.wallUs - wallUs).to.be.within(0, monthUs);
-  });
-
   for (const place of [0, 1])
     for (const cluster of ['france', 'spain'])
       it(`R2-10: recovers from other bridges after a disk loss (${cluster}, bridge ${place})`, () => {
@@ -194,12 +173,13 @@ describe('settlement between clusters', () => {
         trade.months(1);
         expect(owedToSpain()).to.equal(3);
         trade.serve('france', 'spain');
+        trade.rig.advance(SECOND_US);
         trade.wipe(name);
         trade.months(0.5);
         expect(trade.statements(name, otherOf(name)), 'the signed statement is recovered').to.have.length(1);
         trade.months(1);
-        expect(owedToSpain()).to.be.within(3, 4);
-        expect(openAt().every((count) => count <= 1)).to.equal(true);
+        expect(owedToSpain()).to.equal(4);
+        expect(openAt()).to.deep.equal([0, 0, 0, 0]);
       });
 
   for (const hasBackup of [false, true])
@@ -208,7 +188,7 @@ describe('settlement between clusters', () => {
       trade.months(0.2);
       const { disk } = trade.rig.station('spain-1');
       const backup = new Map(disk);
-      for (let month = 0; month < PERIODS + 2; month++) {
+      for (let month = 0; month < KEPT_STATEMENTS + 2; month++) {
         trade.serve('france', 'spain');
         trade.months(1);
       }
@@ -218,7 +198,7 @@ describe('settlement between clusters', () => {
       trade.rig.boot('spain-1');
       trade.months(1.5);
       expect(trade.statements('spain-1', 'france')).to.deep.equal(trade.statements('spain-2', 'france'));
-      expect(owedToSpain()).to.equal(PERIODS + 4);
+      expect(owedToSpain()).to.equal(KEPT_STATEMENTS + 4);
     });
 
   it('deletes orphaned items after a crash between writing the items and their statement', () => {
@@ -265,20 +245,16 @@ describe('settlement between clusters', () => {
     expect(owedToSpain()).to.equal(3);
   });
 
-  it('R2-9: charges each answer at the price in force when it crossed the border', () => {
+  it('R2-9: charges each answer at the price in force when it was requested', () => {
     trade.serve('france', 'spain', 3);
     trade.agree('france', 'spain', PRICE_MICROS / 2);
+    trade.months(0.2);
     trade.serve('france', 'spain', 4);
     trade.months(2);
     expect(owedToSpain()).to.equal(5);
   });
 
   describe('with a dishonest side', () => {
-    const entriesOf = (name: string): Entry[] => {
-      const held = trade.held(name, otherOf(name))!;
-      held.unsettled = null;
-      return [...held.batches.values()][0] as Entry[];
-    };
     /** Returns the bridge that offers a statement and the bridge that countersigns it. */
     const signers = (): [left: string, right: string] => {
       const { account } = trade.held('france-1', 'spain')!;
@@ -294,15 +270,26 @@ describe('settlement between clusters', () => {
 
     it('R2-4: never charges a cluster more than it recorded itself', () => {
       for (const name of ['spain-1', 'spain-2'])
-        trade.held(name, 'france')!.batches.forEach((batch, key, batches) => {
-          batches.set(
-            key,
-            batch.map((note) => ({ ...note, micros: 2 * note.micros })),
-          );
-          entriesOf(name);
-        });
+        for (const batch of trade.held(name, 'france')!.batches.values())
+          if (batch.signature === null)
+            batch.entries = batch.entries.map((one) => ({ ...one, micros: 2 * one.micros }));
       trade.months(2);
-      expect(owedToSpain()).to.equal(0);
+      expect(owedToSpain()).to.equal(3);
+    });
+
+    it('R2-4: accepts no debts that the partner has signed in its name', () => {
+      const { rig } = trade;
+      const { account, batches } = trade.held('france-1', 'spain')!;
+      const [{ entries }] = batches.values();
+      const batch = { account, name: 'invented', entries: [{ ...entries[0]!, id: 'invented' }] };
+      const signedBy = (name: string, key = name) => ({
+        bridge: rig.peer(name),
+        signature: rig.cast.sign(rig.peer(key), nameOf(rig.cast, 'crossings', batch)),
+      });
+      for (const signature of [null, signedBy('spain-2'), signedBy('france-2', 'spain-1')])
+        rig.deliver(envelopeOf(ENTRIES, rig.peer('spain-1'), rig.peer('france-1'), { batch, signature }));
+      trade.months(2);
+      expect(owedToSpain()).to.equal(3);
     });
 
     it('R2-9: does not create an account in response to a query', () => {
@@ -317,13 +304,11 @@ describe('settlement between clusters', () => {
     it('R2-4: does not countersign an offer that contains an unknown item', () => {
       const [left, right] = signers();
       const held = trade.held(left, otherOf(left))!;
-      const invented = {
-        id: 'f'.repeat(32),
-        isLeft: true,
-        micros: 1_000_000,
-        wallUs: entriesOf(left)[0]!.wallUs,
-      };
-      held.batches.set('invented', [invented]);
+      const [{ entries }] = held.batches.values();
+      const invented: Entry = { ...entries[0]!, id: 'f'.repeat(32), isLeft: true, micros: 1_000_000 };
+      const batch = { isByLeft: false, name: 'invented', entries: [invented], storedCount: 1, writing: null };
+      held.batches.set('right invented', { ...batch, signature: { bridge: 0, signature: '' }, senders: [] });
+      trade.rig.crash(trade.bridgesOf(otherOf(right), otherOf(left))[1]!);
       trade.rig.drops = (envelope) => {
         const page = envelope.body as SettlementPage;
         if (envelope.kind === SETTLEMENT_PAGE && page.number === 0)
@@ -341,13 +326,13 @@ describe('settlement between clusters', () => {
       expect(trade.statements(right, otherOf(right))).to.deep.equal([]);
       trade.rig.drops = () => false;
       trade.months(2);
-      expect(owedToSpain(), 'the real items are settled later').to.equal(3);
+      expect(Math.abs(trade.owedTo(right, otherOf(right))), 'the real items').to.equal(3 * REQUEST_MICROS);
     });
 
     it('R2-9: expires an unsigned offer, even while operators query it', () => {
       const [left, right] = signers();
       const { rig } = trade;
-      rig.drops = ({ kind, to }) => kind === SETTLEMENT_STATUS && to === rig.peer(right);
+      rig.drops = ({ kind }) => kind === SETTLEMENT_STATUS;
       for (let i = 0; trade.held(left, otherOf(left))!.offer === null && i < 100; i++) trade.months(0.02);
       const offered = trade.held(left, otherOf(left))!.offer!.statement;
       const asked = {
@@ -390,7 +375,7 @@ describe('settlement between clusters', () => {
         }));
         held.statements = [{ ...terms, signatures }];
         held.settled.set(1, [items]);
-        held.unsettled = null;
+        noteStatementsChanged(held);
       }
       trade.months(0.9);
       for (const name of ALL)
@@ -421,7 +406,7 @@ describe('settlement between clusters', () => {
     for (const envelope of delayed) rig.deliver(envelope);
     trade.months(0.2);
     expect(owedToSpain(), 'the first statement lacks the second answer').to.equal(1);
-    expect(trade.remit('spain', 'spain-1', 'france', 1, 1)).to.equal('');
+    expect(trade.remit('spain', 'spain-1', 1)).to.equal('');
     trade.months(0.7);
     expect(isLimited(), 'every bill is paid').to.equal(false);
     trade.months(0.9);
@@ -442,111 +427,5 @@ describe('settlement between clusters', () => {
     expect([owed('france', 'spain'), owed('spain', 'italy'), owed('italy', 'france')]).to.deep.equal([
       -3, -3, -3,
     ]);
-  });
-
-  describe('R2-9: debts in arrears', () => {
-    const terms = { debtDueUs: MONTH_US, debtNoticeUs: MONTH_US };
-    const serves = (priority: number | null = null): boolean => {
-      const { rig } = trade;
-      const before = rig.sent.filter(({ kind }) => kind === ANSWER).length;
-      rig.drops = (envelope) => {
-        if (envelope.kind === CROSS && priority !== null) envelope.body = { ...envelope.body, priority };
-        return false;
-      };
-      trade.serve('france', 'spain');
-      rig.drops = () => false;
-      return rig.sent.filter(({ kind }) => kind === ANSWER).length > before;
-    };
-    beforeEach(() => {
-      trade = new TradingClusters(['france', 'spain'], terms);
-      trade.serve('france', 'spain', 3);
-      trade.months(1.5);
-    });
-
-    /**
-     * Returns the overdue amount in requests: the creditor's own figure, or the notice held by the debtor.
-     */
-    const dueAt = (node: string): number | null => {
-      const { arrears, notice } = trade.held(node, otherOf(node))!;
-      const due = node.startsWith('spain') ? arrears : notice;
-      return due === null ? null : due.micros / REQUEST_MICROS;
-    };
-
-    it('block all but lifeline exports from the end of the notice period until payment', () => {
-      expect(serves(), 'not due yet').to.equal(true);
-      trade.months(1);
-      expect(ALL.map(dueAt), 'the debt is due and the debtor is notified').to.deep.equal([3, 3, 3, 3]);
-      expect(serves(), 'during the notice period').to.equal(true);
-      trade.months(1);
-      expect(serves(), 'after the notice period').to.equal(false);
-      expect(serves(0), 'a lifeline').to.equal(true);
-      expect(trade.remit('spain', 'spain-1', 'france', 1, 3)).to.equal('');
-      expect(serves(), 'paid').to.equal(true);
-      trade.months(0.5);
-      for (const node of ALL)
-        expect([...trade.held(node, otherOf(node))!.remittances.keys()], node).to.deep.equal([1]);
-    });
-
-    it('are owed again at every bridge after a payment is reversed', () => {
-      trade.months(2);
-      expect(trade.remit('spain', 'spain-1', 'france', 1, 3)).to.equal('');
-      trade.months(0.5);
-      expect(trade.remit('spain', 'spain-2', 'france', 1, 0, 1)).to.equal('');
-      trade.months(0.5);
-      expect(ALL.map(dueAt)).to.deep.equal([3, 3, 3, 3]);
-      expect(trade.remit('spain', 'spain-1', 'france', 1, 3), 'the old total').to.contain(
-        'has been corrected',
-      );
-      expect(trade.remit('spain', 'spain-1', 'france', 1, 2, 1)).to.equal('');
-      trade.months(0.5);
-      expect(ALL.map((node) => trade.held(node, otherOf(node))!.remittances.get(1)!.micros)).to.deep.equal(
-        ALL.map(() => 2 * REQUEST_MICROS),
-      );
-    });
-
-    it('do not block exports if less than a cent remains', () => {
-      trade.months(2);
-      expect(trade.remit('spain', 'spain-1', 'france', 1, 2.5)).to.equal('');
-      expect(serves()).to.equal(false);
-      expect(trade.remit('spain', 'spain-1', 'france', 1, 2.9375)).to.equal('');
-      expect(serves()).to.equal(true);
-    });
-
-    it('can be paid in instalments, each counted once', () => {
-      trade.months(2);
-      expect(trade.remit('spain', 'spain-1', 'france', 1, 2)).to.equal('');
-      expect(trade.remit('spain', 'spain-2', 'france', 1, 2), 'again').to.equal('');
-      trade.months(0.5);
-      expect(ALL.map(dueAt)).to.deep.equal([1, 1, 1, 1]);
-      expect(serves(), 'a part is still due').to.equal(false);
-      expect(trade.remit('spain', 'spain-2', 'france', 1, 1)).to.contain('already recorded as paid');
-      expect(trade.remit('spain', 'spain-2', 'france', 1, 3)).to.equal('');
-      trade.months(0.5);
-      expect(ALL.map(dueAt)).to.deep.equal([null, null, null, null]);
-      const { rig } = trade;
-      const asked = {
-        account: trade.held('spain-1', 'france')!.account,
-        number: 1,
-        untilWallUs: 0,
-        after: '',
-      };
-      const operator = rig.peer('operator 1 of spain');
-      rig.deliver(envelopeOf(SETTLEMENT_QUERY, operator, rig.peer('spain-1'), asked));
-      rig.pump();
-      const { body } = rig.mail.findLast(({ kind }) => kind === SETTLEMENT_PAGE)!;
-      expect((body as SettlementPage).remittance!.micros).to.equal(3 * REQUEST_MICROS);
-      expect(serves()).to.equal(true);
-    });
-
-    it('can be marked paid only by an operator of the creditor', () => {
-      expect(trade.remit('france', 'spain-1', 'france', 1, 3)).to.contain('operator of the creditor');
-      expect(trade.remit('spain', 'spain-1', 'france', 2, 3)).to.contain('no such statement');
-      expect(trade.remit('spain', 'spain-1', 'france', 1, 4), 'more than is owed').to.contain(
-        'that statement is for',
-      );
-      expect(trade.remit('spain', 'france-1', 'spain', 1, 3), 'submitted to the debtor’s bridge').to.equal(
-        '',
-      );
-    });
   });
 });

@@ -1,5 +1,7 @@
 import { DOCUMENTS } from '../../../../core/documents/documents.ts';
-import { debtOf } from '../../../../core/economy/settlement/arrears.ts';
+import { rankBridges } from '../../../../core/economy/settlement/parties.ts';
+import { termsOfPayment, type Payment } from '../../../../core/economy/settlement/payments.ts';
+import { listUnsettled } from '../../../../core/economy/settlement/unsettled.ts';
 import {
   REMITTANCE,
   REMITTANCE_RESULT,
@@ -7,14 +9,9 @@ import {
 } from '../../../../core/economy/settlement/remittances.ts';
 import { nameOf } from '../../../../core/economy/ledger/names.ts';
 import type { Remittance, Statement } from '../../../../core/economy/ledger/settlement-documents.ts';
-import {
-  unsettledOf,
-  rankBridges,
-  type AccountState,
-  type SettlementStep,
-} from '../../../../core/economy/settlement/state.ts';
+import type { AccountState, SettlementStep } from '../../../../core/economy/settlement/state.ts';
 import type { Parameters } from '../../../../core/schema/parameters.ts';
-import { PEERING } from '../../../../core/schema/kinds.ts';
+import { ANSWER, PEERING } from '../../../../core/schema/kinds.ts';
 import { peeringHash, revocationHash } from '../../../../core/peering/peering.ts';
 import { peeringFor, recordFor, recordsFor, signByOperators } from '../../../support/agreements.ts';
 import { envelopeOf, Rig, SECOND_US, type NodeSpec } from '../../../support/rig.ts';
@@ -101,10 +98,10 @@ export class TradingClusters {
 
   openCount(node: string, other: string): number {
     const held = this.held(node, other);
-    return held === undefined ? 0 : unsettledOf(held).ids.length;
+    return held === undefined ? 0 : listUnsettled(held).length;
   }
 
-  /** Returns a cluster's bridges, with the signing bridge first. */
+  /** Returns a cluster's bridges, in the order in which they try to sign. */
   bridgesOf(cluster: string, other: string): string[] {
     const { node } = this.rig.station(`${cluster}-1`);
     const { account } = this.held(`${cluster}-1`, other)!;
@@ -118,6 +115,37 @@ export class TradingClusters {
     this.rig.station(node).disk.clear();
     this.rig.boot(node);
     this.rig.pump();
+  }
+
+  /** Copies a node's disk, and returns a function that restarts the node with that copy. */
+  backUp(node: string): () => void {
+    const { disk } = this.rig.station(node);
+    const backup = new Map(disk);
+    return () => {
+      this.rig.crash(node);
+      disk.clear();
+      for (const [key, record] of backup) disk.set(key, record);
+      this.rig.boot(node);
+      this.rig.pump();
+    };
+  }
+
+  /** Drops the messages between nodes for which `sideOf` differs. */
+  partition(sideOf: (node: string) => unknown): void {
+    const { rig } = this;
+    rig.drops = ({ from, to }) =>
+      rig.stations.has(from) &&
+      rig.stations.has(to) &&
+      sideOf(rig.cast.nameOf(from)) !== sideOf(rig.cast.nameOf(to));
+  }
+
+  heal(): void {
+    this.rig.drops = () => false;
+  }
+
+  /** Returns the number of answers that the user has received. */
+  get delivered(): number {
+    return this.rig.mail.filter(({ kind }) => kind === ANSWER).length;
   }
 
   /** Gives all bridges a new record of the cluster, which lists only `kept`. */
@@ -145,8 +173,14 @@ export class TradingClusters {
     rig.pump();
   }
 
-  /** Delivers a repriced peering, revoked if `isOver`, to all bridges of both clusters. */
-  agree(one: string, other: string, microsPerThousand: number, isOver = false): void {
+  /** Delivers a repriced peering, revoked if `isOver`, to the bridges of the `informed` clusters. */
+  agree(
+    one: string,
+    other: string,
+    microsPerThousand: number,
+    isOver = false,
+    informed = [one, other],
+  ): void {
     const { rig, specs } = this;
     const { cast } = rig;
     const price = { ...PRICE, leftMicros: microsPerThousand, rightMicros: microsPerThousand };
@@ -155,7 +189,7 @@ export class TradingClusters {
     const { genesis } = rig.node(`${one}-1`).config;
     const signatures = signByOperators(cast, genesis, revocationHash(cast, hash));
     const revocation = isOver ? { peering: hash, signatures } : null;
-    for (const cluster of [one, other])
+    for (const cluster of informed)
       for (const i of [1, 2])
         rig.deliver(
           envelopeOf(PEERING, rig.peer(`${one}-1`), rig.peer(`${cluster}-${i}`), { peering, revocation }),
@@ -168,40 +202,39 @@ export class TradingClusters {
     const held = this.held(node, other);
     if (held === undefined) return 0;
     const isLeft = held.account.left === this.rig.node(node).bridge!.agreements.own;
-    const sum = held.statements.reduce((total, one) => total + debtOf(one), 0);
+    const sum = held.statements.reduce((total, one) => total + one.leftMicros - one.rightMicros, 0);
     return isLeft ? sum : -sum;
   }
 
-  /**
-   * Records at a bridge, as an operator of `by`, that `requests` requests of a statement are paid. Returns
-   * the error, or ''.
-   */
+  /** Records at a bridge, as an operator of `by`, a payment for `requests` requests. Returns the error, '' or null for no reply. */
   remit(
     by: string,
     node: string,
-    other: string,
-    number: number,
     requests: number,
-    revision: number | null = null,
-  ): string {
+    reference = 'bank',
+    changes: Partial<Payment> = {},
+  ): string | null {
     const { rig } = this;
     const operator = rig.peer(`operator 1 of ${by}`);
-    const { account } = this.held(node, other)!;
-    const wallUs = rig.nowUs + rig.wallOffsetUs;
-    const terms = {
-      ...account,
-      number,
+    const { account } = this.held(
+      `${by}-1`,
+      this.clusters.find((cluster) => cluster !== by)!,
+    )!;
+    const terms = termsOfPayment(account, {
+      isToLeft: account.left === rig.node(`${by}-1`).bridge!.agreements.own,
+      isReversal: false,
+      repeat: 0,
       micros: requests * REQUEST_MICROS,
-      wallUs,
-      reference: `bank ${number}`,
-      revision,
-    };
+      wallUs: rig.nowUs + rig.wallOffsetUs,
+      reference,
+      ...changes,
+    });
     const signature = rig.cast.sign(operator, nameOf(rig.cast, 'remittance', terms));
     const remittance: Remittance = { ...terms, operator, signature };
     rig.deliver(envelopeOf(REMITTANCE, operator, rig.peer(node), remittance, { n: ++this.n }));
     rig.pump();
-    const answer = rig.mail.findLast(({ kind }) => kind === REMITTANCE_RESULT)!;
-    return inEnglish((answer.body as RemittanceResult).fault);
+    const answer = rig.mail.findLast(({ kind, n }) => kind === REMITTANCE_RESULT && n === this.n);
+    return answer === undefined ? null : inEnglish((answer.body as RemittanceResult).fault);
   }
 }
 

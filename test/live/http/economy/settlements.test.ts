@@ -4,10 +4,9 @@ import { join } from 'node:path';
 import { json } from 'node:stream/consumers';
 import { expect } from 'chai';
 import express from 'express';
-import { checkPaymentIsNew, allocatePayment, reversePayment } from '../../../../cli/billing/debts.ts';
-import { accountsOf } from '../../../../core/economy/settlement/state.ts';
-import { describeRecordGaps } from '../../../../live/http/economy/settlement-gaps.ts';
-import { routeSettlements, type SettlementReport } from '../../../../live/http/economy/settlements-http.ts';
+import type { SettlementReport } from '../../../../live/http/economy/settlement-report.ts';
+import { routeSettlements } from '../../../../live/http/economy/settlements-http.ts';
+import { ANSWER } from '../../../../core/schema/kinds.ts';
 import {
   TradingClusters,
   MONTH_US,
@@ -19,19 +18,14 @@ import { makeFolder, removeFolder } from '../../support/pilot.ts';
 describe('settlement of debts between clusters (R2-9)', () => {
   const trade = new TradingClusters(['france', 'spain']);
   const folder = makeFolder();
-  const place = { socketPath: join(folder, 'door'), path: '/v1/settlements' };
+  const place = { socketPath: join(folder, 'door') };
   let person = 'mallory';
   // Skip authentication, and treat every request as signed by `person`.
   const door = { admitPerson: () => ({ person: trade.rig.peer(person) }) };
   const app = express();
   const node = trade.rig.node('spain-1');
-  const live = {
-    driver: { node, readClocks: () => ({ monoUs: Infinity }) },
-    config: { name: 'spain-1' },
-    ids: node.pure,
-    names: new Map(),
-    departed: new Set(),
-  };
+  const readClocks = () => ({ monoUs: trade.rig.nowUs, wallUs: trade.rig.nowUs + trade.rig.wallOffsetUs });
+  const live = { driver: { node, readClocks }, config: { name: 'spain-1' } };
   routeSettlements(app, live as never, door as never);
   const server = createServer(app);
 
@@ -44,108 +38,84 @@ describe('settlement of debts between clusters (R2-9)', () => {
     removeFolder(folder);
   });
 
-  async function readAs(who: string): Promise<{ code?: string; settlements?: SettlementReport[] }> {
-    person = who;
-    const [response] = await once(request(place).end(), 'response');
-    return (await json(response)) as object;
+  interface Body {
+    code?: string;
+    settlements: SettlementReport[];
+    incomplete: string | null;
   }
 
-  it("shows debts only to the cluster's own operators", async () => {
+  async function readAs(who: string, query = ''): Promise<Body> {
+    person = who;
+    const [response] = await once(request({ ...place, path: `/v1/settlements${query}` }).end(), 'response');
+    return (await json(response)) as Body;
+  }
+  const read = async (query = '') => (await readAs('operator 1 of spain', query)).settlements[0]!;
+
+  before(() => {
     trade.serve('france', 'spain', 3);
-    trade.rig.advance(1.5 * MONTH_US);
+    trade.rig.advance(MONTH_US);
+    trade.serve('france', 'spain', 2);
+    trade.rig.advance(MONTH_US);
+    trade.serve('spain', 'france', 1);
+    trade.rig.advance(1.3 * MONTH_US);
     trade.serve('france', 'spain', 1);
-    // Give the bridge time to store the usage.
-    trade.rig.advance(2 * SECOND_US);
+    trade.rig.advance(SECOND_US);
+  });
+
+  it("shows debts only to the cluster's own operators", async () => {
     for (const who of ['mallory', 'operator 1 of france'])
       expect((await readAs(who)).code, who).to.equal('NOT_ADMITTED');
-    const [reported] = (await readAs('operator 1 of spain')).settlements!;
-    expect(reported!.cluster).to.equal('france');
-    expect(
-      reported!.statements.map(({ givenMicros, takenMicros }) => [givenMicros, takenMicros]),
-    ).to.deep.equal([[3 * REQUEST_MICROS, 0]]);
-    expect(reported!.running).to.deep.equal({ givenMicros: REQUEST_MICROS, takenMicros: 0 });
-    expect(allocatePayment(reported!, REQUEST_MICROS)).to.deep.equal([[1, REQUEST_MICROS]]);
-    expect(() => allocatePayment(reported!, 4 * REQUEST_MICROS)).to.throw(
-      /owes 0.33 EUR under jointly signed statements/,
-    );
+    const { cluster, statements, running, outstandingMicros } = await read();
+    expect(cluster).to.equal('france');
+    expect(statements.map((one) => (one.givenMicros - one.takenMicros) / REQUEST_MICROS)).to.deep.equal([
+      3, 2, -1,
+    ]);
+    expect(outstandingMicros).to.equal(4 * REQUEST_MICROS);
+    expect(running).to.deep.equal({ givenMicros: REQUEST_MICROS, takenMicros: 0 });
   });
 
-  it('counts usage that the bridge has not yet written, and counts it once', async () => {
-    const given = async () =>
-      (await readAs('operator 1 of spain')).settlements?.[0]?.running.givenMicros ?? 0;
-    const before = await given();
-    trade.serve('france', 'spain', 1);
-    const [account] = accountsOf(node.features.settlement!);
-    expect(account!.unwritten).to.have.length(1);
-    expect(await given()).to.equal(before + REQUEST_MICROS);
-    trade.rig.advance(2 * SECOND_US);
-    expect(account!.unwritten).to.deep.equal([]);
-    expect(await given()).to.equal(before + REQUEST_MICROS);
-  });
-
-  it('warns of partial figures at a bridge that the cluster record does not list', () => {
-    const unlisted = {
-      ...live,
-      driver: { ...live.driver, node: { ...node, self: trade.rig.peer('mallory') } },
-    };
-    expect(describeRecordGaps(live as never)).to.equal(null);
-    expect(describeRecordGaps(unlisted as never)).to.contain('may store only the usage that it carried');
-  });
-
-  it('allocates a payment to the oldest months first, on top of earlier payments', () => {
-    const statement = { wallUs: 0, takenMicros: 0 };
-    const reported = {
-      cluster: 'france',
-      currency: 'EUR',
-      statements: [
-        { ...statement, number: 1, givenMicros: 5, paidMicros: 5 },
-        { ...statement, number: 2, givenMicros: 5, paidMicros: 1 },
-        { ...statement, number: 3, givenMicros: 5, paidMicros: 0 },
-      ],
-    } as unknown as SettlementReport;
-    expect(allocatePayment(reported, 6)).to.deep.equal([
-      [2, 5],
-      [3, 2],
+  it('allocates payments to the oldest statements first, and reversals to the newest', async () => {
+    const listPaid = async () =>
+      (await read()).statements.map((one) => [one.paidMicros / REQUEST_MICROS, one.lastPaid?.reference]);
+    for (const reference of ['a', 'b']) {
+      trade.remit('spain', 'spain-1', 2, reference);
+      trade.rig.advance(SECOND_US);
+    }
+    expect(await listPaid()).to.deep.equal([
+      [3, 'b'],
+      [1, 'b'],
+      [0, undefined],
+    ]);
+    expect((await read()).outstandingMicros).to.equal(0);
+    trade.remit('spain', 'spain-1', 2, 'reversal', { isReversal: true });
+    expect(await listPaid()).to.deep.equal([
+      [2, 'a'],
+      [0, undefined],
+      [0, undefined],
     ]);
   });
 
-  it('reverses a payment from the newest months first, and only once', () => {
-    const paid = { givenMicros: 5, takenMicros: 0, lastPaid: { wallUs: 7, reference: 'reversal a' } };
-    const statements = [
-      { ...paid, number: 1, paidMicros: 5, revision: 2 },
-      { ...paid, number: 2, paidMicros: 1 },
-    ];
-    const reported = { cluster: 'france', currency: 'EUR', statements } as unknown as SettlementReport;
-    expect(reversePayment(reported, 3, 'b')).to.deep.equal([
-      { number: 2, micros: 0, revision: 1, wallUs: 7, reference: 'reversal b' },
-      { number: 1, micros: 3, revision: 3, wallUs: 7, reference: 'reversal b' },
-    ]);
-    expect(() => reversePayment(reported, 3, 'a')).to.throw(/already entered/);
-    expect(() => reversePayment(reported, 7, 'b')).to.throw(/must be positive and no larger/);
+  it('lists the entries of a statement, and the unsettled and disputed ones', async () => {
+    const { rig } = trade;
+    rig.drops = ({ kind, to }) => kind === ANSWER && rig.cast.nameOf(to).startsWith('france');
+    trade.serve('france', 'spain');
+    rig.advance(10 * SECOND_US);
+    trade.heal();
+    const listStates = async (number: number) =>
+      (await read(`?entries=${number}`)).entries!.map(({ state }) => state).sort();
+    expect(await listStates(1)).to.deep.equal(['settled', 'settled', 'settled']);
+    expect(await listStates(0)).to.deep.equal(['disputed', 'signed']);
+    expect((await read()).disputed).to.deep.equal({ givenMicros: REQUEST_MICROS, takenMicros: 0 });
+    expect((await readAs('operator 1 of spain', '?entries=all')).code).to.equal('INVALID_REQUEST');
   });
 
-  it('rejects a duplicate of the last payment, by reference and date', () => {
-    const DAY_US = 86_400_000_000;
-    const isTaken = (last: string, reference: string, day: number, isDated: boolean): boolean => {
-      const paid = {
-        givenMicros: 5,
-        takenMicros: 0,
-        paidMicros: 1,
-        lastPaid: { wallUs: 1, reference: last },
-      };
-      try {
-        checkPaymentIsNew({ statements: [paid] } as never, { wallUs: day * DAY_US, reference }, isDated);
-        return true;
-      } catch {
-        return false;
-      }
-    };
-    expect(isTaken('bank 31', 'bank 31', 3, false), 'repeated days later').to.equal(false);
-    expect(isTaken('bank 31', 'bank 31', 0, true), 'with the same date').to.equal(false);
-    expect(isTaken('caf\u00e9', 'cafe\u0301', 0, false), 'with other accent encoding').to.equal(false);
-    expect(isTaken('', '', 0, false), 'without a reference, on the same day').to.equal(false);
-    expect(isTaken('', '', 3, false), 'without a reference, on another day').to.equal(true);
-    expect(isTaken('rent', 'rent', 30, true), 'with another date').to.equal(true);
-    expect(isTaken('bank 31', 'bank 32', 0, false)).to.equal(true);
+  it('marks the figures of a restarted bridge until it has compared them with the partner', async () => {
+    trade.partition((name) => name.split('-')[0]);
+    trade.wipe('spain-1');
+    trade.rig.advance(30 * SECOND_US);
+    expect((await readAs('operator 1 of spain')).incomplete).to.match(/has not yet compared its records/);
+    trade.heal();
+    trade.rig.advance(30 * SECOND_US);
+    expect((await readAs('operator 1 of spain')).incomplete).to.equal(null);
   });
 });
