@@ -327,7 +327,7 @@ export const PARAMETERS = {
     least: 0,
     most: 8_784 * HOUR_US,
     source: 'R2-9',
-    about: 'time after the end of a billing period at which a debt between clusters is due',
+    about: 'time after the signing of a statement at which its debt between two clusters is due',
   },
   debtNoticeUs: {
     default: 336 * HOUR_US,

@@ -71,7 +71,7 @@ export const POLICY_ROUTES: Groups = {
       "Returns the gateway's id, epoch and address, which an operator needs to sign an [invitation link](../guides/billing.md#invitation-links).",
     'POST /v1/vouchers': "Redeems an invitation link's voucher, and opens an account.",
     'GET /v1/settlements':
-      'At a bridge, returns the debts between this cluster and its partners. `incomplete` says why it may lack records.',
+      'At a bridge, returns the debts between this cluster and its partners. `?entries=N` adds the entries of statement N, or the unsettled ones for 0. `incomplete` is set until it has compared its records with the partners’.',
   },
   management: {
     'POST /v1/decisions':

@@ -213,7 +213,8 @@ describe('upgrading a pilot', function () {
       'the statement',
       async () => {
         for (const node of [paris, bonn]) {
-          const { arrears, running, disputed, outstandingMicros } = await debtAt(node);
+          const { arrears, running, disputed, outstandingMicros, statements } = await debtAt(node);
+          expect(Math.min(statements.at(-1).givenMicros, statements.at(-1).takenMicros)).to.be.above(0);
           expect([arrears, outstandingMicros, running.givenMicros, disputed.givenMicros]).to.deep.equal([
             null,
             0,

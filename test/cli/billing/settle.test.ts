@@ -68,6 +68,12 @@ describeLong('watershed ledger settle', function () {
     const [debt] = JSON.parse(await ledger('settle --json')).debts;
     expect(debt.cluster).to.equal('germany');
     expect(debt.outstandingMicros).to.be.above(0);
+    const listEntries = async (cluster: string): Promise<{ id: string; micros: number }[]> =>
+      JSON.parse(await ledger(`settle --entries --json --node ${cluster}`)).debts[0].entries;
+    const [entry] = await listEntries('france');
+    expect(entry).to.include({ micros: debt.outstandingMicros, state: 'settled', isGiven: true });
+    expect((await listEntries('germany'))[0]).to.include({ id: entry!.id, isGiven: false });
+    expect(await ledger('settle --entries')).to.match(new RegExp(`Statement 1.*\n +${entry!.id} +used`));
 
     expect(await ledger('settle germany 0.5EUR --reference 31')).to.contain('0.50 EUR received from');
     expect(await ledger('settle germany 0.5EUR --reference 31')).to.contain('is already entered');
@@ -85,8 +91,8 @@ describeLong('watershed ledger settle', function () {
 
     process.kill(nodeOf('france/bridge').pid!, 'SIGKILL');
     expect(await ledger('settle germany 0.25EUR --reference 32')).to.contain('0.25 EUR received from');
-    // Germany may not have received it yet, because only one bridge of each cluster contacts the peer.
-    expect(await says('--node france', /settlement germany +0\.00 +0\.75/)).to.equal(true);
+    expect(await says('--node germany', /settlement france +1\.05 +0\.30/)).to.equal(true);
+    expect(await says('--node france', /settlement germany +0\.30 +1\.05 +-0\.75/)).to.equal(true);
   });
 
   it('keeps the charge for an answer that came just before the federation stopped', async () => {
