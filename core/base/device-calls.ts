@@ -40,7 +40,7 @@ const RECORD_WAIT_US = 5 * SECOND_US;
 
 /**
  * Returns why new requests must go to another node until the disk responds (R3-9), or null. It is for roles that hold an
- * answer until `caller` has stored its record: a bill at a gateway or bridge, or an agent's checkpoint.
+ * answer until `caller` has stored its record: a gateway's usage record, or an agent's checkpoint.
  */
 export function stallReasonOf(node: Node, now: Now, caller: DeviceCaller): Reason | null {
   return isDiskStalled(node, now, RECORD_WAIT_US, caller) ? because('disk-stalled') : null;

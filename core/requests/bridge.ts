@@ -1,6 +1,5 @@
 import { NOBODY, type Peer } from '../kernel/peers.ts';
 import { NEVER_US, type Now } from '../kernel/time.ts';
-import { stallReasonOf } from '../base/device-calls.ts';
 import { hasLeft, drainReasonOf } from '../membership/affiliation.ts';
 import { agreementsShape, agreementWith, createAgreements, peeredKeys } from '../peering/agreements.ts';
 import { onBorderAlarm, startBorder } from '../peering/border.ts';
@@ -116,10 +115,7 @@ export function onCross(step: Step, bridge: Bridge, envelope: Envelope<typeof CR
   const isNew = !(isFromOutside ? bridge.inward : bridge.outward).searches.holds(origin, originBoot, n);
   // A rollback may have revived a peering that the operators have ended (R6.1-14).
   const isClosed = isFromOutside && node.config.isClosed === true;
-  const unready =
-    drainReasonOf(node) ??
-    stallReasonOf(node, now, 'features') ??
-    (isClosed ? because('partner-closed') : null);
+  const unready = drainReasonOf(node) ?? (isClosed ? because('partner-closed') : null);
   if (isNew && unready !== null) {
     replyOutcome(step, envelope, refusal(NOT_READY, unready, []));
     return;
