@@ -1,5 +1,5 @@
 /**
- * Loaded into each node with `--import`, to record its calls of `fsyncSync` and `FileHandle.sync`. native-syncs.c
+ * Loaded into each thread of a node with `--import`, to record its calls of `fsyncSync` and `FileHandle.sync`. native-syncs.c
  * records those of LMDB. A node that synced in another way would lose that data in a power cut, so an omission here
  * cannot hide a loss.
  */

@@ -4,6 +4,7 @@
  */
 import * as fs from 'node:fs';
 import { join } from 'node:path';
+import { threadId } from 'node:worker_threads';
 
 /** Returns a random whole number from 0 to `most`. */
 export type RandomInteger = (most: number) => number;
@@ -47,7 +48,7 @@ export class SyncedState {
       if (number < (this.finished.get(id) ?? 0)) return;
       this.finished.set(id, number);
       // The record is replaced atomically, because the process may be killed.
-      const aside = join(this.store, `aside-${process.pid}`);
+      const aside = join(this.store, `aside-${process.pid}-${threadId}`);
       fs.writeFileSync(aside, contents);
       fs.renameSync(aside, this.syncedPath(id));
     };
@@ -113,8 +114,10 @@ export class SyncedState {
       if (!fs.existsSync(join(this.store, id))) fs.linkSync(path, join(this.store, id));
     } catch (error) {
       // An asynchronous call has just renamed or removed the file.
-      if ((error as NodeJS.ErrnoException).code === 'ENOENT') return null;
-      throw error;
+      const { code } = error as NodeJS.ErrnoException;
+      if (code === 'ENOENT') return null;
+      // Another thread may have made the link first.
+      if (code !== 'EEXIST') throw error;
     }
     return id;
   }

@@ -238,7 +238,7 @@ export function addNodeCommands(program: CliCommand): void {
     .examples('node salvage ./paris', 'node salvage ./paris --yes')
     .action(async (folder: string, { yes }: { yes?: boolean }) => {
       const { salvage } = await import('./salvage.ts');
-      process.exitCode = salvage(folder, yes === true);
+      process.exitCode = await salvage(folder, yes === true);
     });
   addMembershipCommands(node);
 }

@@ -47,18 +47,18 @@ const FOUNDING_OPTIONS: readonly string[] = [
 export async function setUpAndStart(folder: string, options: StartOptions): Promise<number> {
   await setUp(folder, options);
   const isNew = readDocuments(folder, new LiveIds([]))?.certificate === null;
-  return start(folder, (runtime) => {
-    if (isNew) printNextSteps(runtime, options);
+  return start(folder, async (runtime) => {
+    if (isNew) await printNextSteps(runtime, options);
   });
 }
 
 /** `node start` without options. A node that still waits for its first admission repeats how to get it. */
 export function startAgain(folder: string): Promise<number> {
-  return start(folder, (runtime) => {
+  return start(folder, async (runtime) => {
     const { live } = runtime;
     const isAdmitted = clusterOf(live)?.board.grants.has(live.driver.node.self);
     if (!isAdmitted && readDocuments(folder, new LiveIds([]))?.certificate === null)
-      printNextSteps(runtime, {});
+      await printNextSteps(runtime, {});
   });
 }
 
@@ -127,7 +127,10 @@ function flagsOf(names: readonly string[]): string {
     .join(', ');
 }
 
-function printNextSteps({ live, users }: NodeRuntime, { invitations = 0 }: StartOptions): void {
+async function printNextSteps(
+  { live, users }: NodeRuntime,
+  { invitations = 0 }: StartOptions,
+): Promise<void> {
   const replica = clusterOf(live);
   if (replica === null) return;
   if (users !== null) {
@@ -136,7 +139,7 @@ function printNextSteps({ live, users }: NodeRuntime, { invitations = 0 }: Start
     printError('To save it with a key: watershed cluster key DIR --save-gateway LINE');
   }
   if (invitations > 0) printError('\nEach of these lines lets one node apply within an hour, with --join:');
-  for (let i = 0; i < invitations; i++) console.error(invite(replica, {}).line);
+  for (let i = 0; i < invitations; i++) console.error((await invite(replica, {})).line);
   const fingerprint = fingerprintOf(live.identity.id);
   printError(`\nThis node's fingerprint is ${fingerprint}.`);
   const { board } = replica;

@@ -17,7 +17,7 @@ const POD_LOSSES: Readonly<Record<Exclude<SalvagedPod['state'], 'whole'>, string
 };
 
 /** `watershed node salvage`. Returns the exit code. */
-export function salvage(folder: string, isConfirmed: boolean): number {
+export async function salvage(folder: string, isConfirmed: boolean): Promise<number> {
   if (![BOOT_FILE, RECORDS_FILE, SPARE_FOLDER].some((name) => existsSync(join(folder, name)))) {
     printError(
       `${folder} has no records; give the folder of a node that has run, and check that its disk is mounted`,
@@ -27,7 +27,7 @@ export function salvage(folder: string, isConfirmed: boolean): number {
   let release: (() => void) | undefined;
   try {
     release = withReserve(folder, () => lockFolder(folder));
-    printSalvage(isConfirmed ? salvageFolder(folder, printError) : assessSalvage(folder), isConfirmed);
+    printSalvage(isConfirmed ? await salvageFolder(folder, printError) : assessSalvage(folder), isConfirmed);
   } catch (error) {
     const { message, code } = error as NodeJS.ErrnoException;
     printError(release === undefined && code === undefined ? `${message}; stop the node first` : message);

@@ -16,7 +16,10 @@ const BAD_SETTINGS = 78;
 const STOP_MS = 5_000;
 
 /** `watershed node start`: runs a node until it is stopped or fails. Returns the exit code. */
-export async function start(folder: string, onBooted?: (runtime: NodeRuntime) => void): Promise<number> {
+export async function start(
+  folder: string,
+  onBooted?: (runtime: NodeRuntime) => Promise<void>,
+): Promise<number> {
   // V8 counts the buffers of transfers against the heap's headroom. With its default, a host that moves chunks marks
   // the records of all its pods every few megabytes.
   setFlagsFromString('--heap-growing-percent=100');

@@ -1,6 +1,7 @@
 import {
   closeSync,
   existsSync,
+  fstatSync,
   fsyncSync,
   linkSync,
   mkdirSync,
@@ -14,8 +15,7 @@ import { open, rename, rm } from 'node:fs/promises';
 import { dirname, resolve } from 'node:path';
 import { withLock } from './lock.ts';
 
-/** A large file can be given in pieces, so that it need not be in memory. */
-type Content = string | Uint8Array | Iterable<Uint8Array>;
+type Content = string | Uint8Array;
 
 /** Error codes of systems that cannot open or sync a folder: Windows, and some network and FUSE file systems. */
 const NO_FOLDER_SYNC = new Set(['EPERM', 'EACCES', 'EISDIR', 'EBADF', 'EINVAL', 'ENOTSUP', 'ENOSYS']);
@@ -29,22 +29,18 @@ export function isFull(error: unknown): boolean {
 }
 
 /** Replaces a file atomically and durably: writes a temporary file, syncs it, renames it and syncs the folder. */
-export function writeDurably(
-  path: string,
-  content: Content,
-  mode = 0o644,
-  /** Called after the temporary file is synced and before it is renamed. */
-  beforeMoved: (aside: string) => void = () => undefined,
-): void {
-  moveInPlace(path, content, mode, (aside) => {
-    beforeMoved(aside);
-    renameSync(aside, path);
-  });
+export function writeDurably(path: string, content: Content, mode = 0o644): void {
+  moveInPlace(path, content, mode, (aside) => renameSync(aside, path));
+}
+
+/** Returns a new name for a temporary file beside `path`. Another process may be writing the same file. */
+export function asideOf(path: string): string {
+  return `${path}.${process.pid}-${written++}.new`;
 }
 
 /** Like `writeDurably`, but does not block. The caller must sync the folder, which it can do once for many files. */
 export async function replaceFile(path: string, bytes: Uint8Array, mode: number): Promise<void> {
-  const aside = `${path}.${process.pid}-${written++}.new`;
+  const aside = asideOf(path);
   try {
     const file = await open(aside, 'w', mode);
     try {
@@ -86,8 +82,7 @@ function moveIfAbsent(from: string, to: string): boolean {
 }
 
 function moveInPlace(path: string, content: Content, mode: number, move: (aside: string) => void): void {
-  // Another process may be writing the same file.
-  const aside = `${path}.${process.pid}-${written++}.new`;
+  const aside = asideOf(path);
   try {
     writeSynced(aside, content, mode);
     move(aside);
@@ -146,12 +141,36 @@ export function syncFile(path: string): void {
   }
 }
 
+/** Creates an empty file, or empties an existing one. It does not sync. */
+export function createFile(path: string, mode: number): void {
+  closeSync(openSync(path, 'w', mode));
+}
+
+export function removeFile(path: string): void {
+  rmSync(path, { force: true });
+}
+
+/** Writes into an existing file, without a sync. It refuses to leave a gap, as it would after an earlier write failed. */
+export function writeAt(path: string, position: number, bytes: Uint8Array): void {
+  const file = openSync(path, 'r+');
+  try {
+    if (fstatSync(file).size < position) throw new Error(`${path} has fewer than ${position} bytes`);
+    writeWhole(file, bytes, position);
+  } finally {
+    closeSync(file);
+  }
+}
+
+/** Writes at `position`, or else at the file's current position. */
+export function writeWhole(file: number, bytes: Uint8Array, position?: number): void {
+  for (let at = 0; at < bytes.length;)
+    at += writeSync(file, bytes, at, bytes.length - at, position === undefined ? null : position + at);
+}
+
 function writeSynced(path: string, content: Content, mode: number): void {
   const file = openSync(path, 'w', mode);
   try {
-    const source = typeof content === 'string' ? Buffer.from(content) : content;
-    for (const bytes of source instanceof Uint8Array ? [source] : source)
-      for (let at = 0; at < bytes.length;) at += writeSync(file, bytes, at);
+    writeWhole(file, typeof content === 'string' ? Buffer.from(content) : content);
     fsyncSync(file);
   } finally {
     closeSync(file);

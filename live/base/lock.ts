@@ -1,5 +1,6 @@
 /** A lock file for processes that share a folder or a file. It is taken over once its holder has ended. */
 import { readFileSync, readlinkSync, renameSync, rmSync, statSync, utimesSync, writeFileSync } from 'node:fs';
+import { utimes } from 'node:fs/promises';
 
 /** How often the holder updates the lock's modification time. */
 const TOUCH_MS = 500;
@@ -20,7 +21,11 @@ const held = new Set<string>();
 export function holdLock(path: string, watchMs = WATCH_MS): (() => void) | string {
   const holder = acquire(path, watchMs);
   if (holder !== null) return holder;
-  const timer = setInterval(touchLocks, TOUCH_MS).unref();
+  let touching: Promise<unknown> | null = null;
+  const timer = setInterval(() => {
+    // A failure means that another process has removed the lock.
+    touching ??= Promise.allSettled([utimes(path, new Date(), new Date())]).then(() => (touching = null));
+  }, TOUCH_MS).unref();
   return () => {
     clearInterval(timer);
     release(path);

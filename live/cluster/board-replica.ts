@@ -9,7 +9,8 @@ import { certificateOf, isDeparting } from '../../core/membership/affiliation.ts
 import { isStarted } from '../../core/membership/members.ts';
 import type { Certificate, Seed } from '../../core/schema/admission-documents.ts';
 import { JOIN, JOINED, LEAVE, LEFT, REFUSED } from '../../core/schema/kinds.ts';
-import { readDocuments, writeDocuments } from '../folder/documents.ts';
+import { GroupCommit } from '../devices/group-commit.ts';
+import { readDocuments, writeDocumentsLater } from '../folder/documents.ts';
 import type { LiveConsole } from '../node/console.ts';
 import type { LiveNode } from '../node/live-node.ts';
 import { ApplicantBoots } from './applicant-boots.ts';
@@ -18,7 +19,7 @@ import { handOver, type Departure } from './departure.ts';
 import type { Issued } from './invitations.ts';
 import { PartnerExchange } from './partner-exchange.ts';
 import { ClusterError } from '../../core/board/shapes.ts';
-import { readState, writeState, type ClusterState, type HeldTrust } from './state-file.ts';
+import { readState, writeStateLater, type ClusterState, type HeldTrust } from './state-file.ts';
 import { releaseTrust } from './resubmitted-trust.ts';
 import {
   supplyKeyOf,
@@ -69,6 +70,12 @@ export class BoardReplica {
   readonly console: LiveConsole;
   private timer: NodeJS.Timeout | undefined;
   private storedRevision: number;
+  private readonly stores = new GroupCommit<void>(() => this.writeState());
+  private readonly changeStores = new GroupCommit<void>(() => this.storeChanges());
+  /** Settles when the changes of the latest `apply` are stored. */
+  private changesStored = Promise.resolve();
+  /** The result of the latest `store`. */
+  private stored = Promise.resolve();
   /** Describes the inputs of the latest `apply`. */
   private applied = '';
   private supplied: SuppliedDocuments | null = null;
@@ -108,9 +115,11 @@ export class BoardReplica {
     this.tick();
   }
 
-  close(): void {
+  /** Waits for the writes in progress, so that none outlives the node's lock on its folder. */
+  async close(): Promise<void> {
     clearInterval(this.timer);
     this.timer = undefined;
+    await Promise.allSettled([this.changesStored, this.stored]);
   }
 
   get isRunning(): boolean {
@@ -127,11 +136,16 @@ export class BoardReplica {
   }
 
   /** Writes the board and the invitations to disk. A request that changes them is answered only after this. */
-  store(): void {
+  store(): Promise<void> {
+    return (this.stored = this.stores.add());
+  }
+
+  private async writeState(): Promise<void> {
     const { board, invitations, hasLeft, live } = this;
+    const { revision } = board;
     const held = this.held.length === 0 ? null : [...this.held];
-    writeState(live.folder, { board: board.contents, invitations, hasLeft, held }, live.ids);
-    this.storedRevision = board.revision;
+    await writeStateLater(live.folder, { board: board.contents, invitations, hasLeft, held }, live.ids);
+    this.storedRevision = revision;
   }
 
   /** Hands over the node's state and leaves. If some state remains, the node stays a member unless `isForced`. */
@@ -156,7 +170,7 @@ export class BoardReplica {
     // The new card ends the renewal of the admission, and lets the other pod hosts stop counting this one.
     this.hasLeft = true;
     this.updateCard();
-    this.store();
+    await this.store();
     await this.sync.withAllMembers();
     const reply = await this.console.order(LEAVE, {}, LEAVE_MS);
     if (reply?.kind !== LEFT) throw new ClusterError(`the node has not left: ${explain(reasonOf(reply))}`);
@@ -171,12 +185,12 @@ export class BoardReplica {
     };
   }
 
-  rejoin(sponsor: Seed): void {
+  async rejoin(sponsor: Seed): Promise<void> {
     this.sponsors = [sponsor];
     this.hasLeft = false;
     this.joinFault = null;
     this.joinAtMs = 0;
-    this.store();
+    await this.store();
   }
 
   /** Joins with a certificate. The core verifies it, and fetches the decision log if it does not know the signers. */
@@ -194,31 +208,42 @@ export class BoardReplica {
     });
   }
 
-  /** Passes the board's changes to the core, and stores them. */
-  applyChanges(): void {
+  /** Passes the board's changes to the core at once, and resolves when they are stored. */
+  async applyChanges(): Promise<void> {
     const { node } = this.live.driver;
     const inputs = `${supplyKeyOf(this.board, node, this.hasLeft)} ${Math.floor(performance.now() / RESUPPLY_MS)}`;
-    if (inputs !== this.applied) this.apply();
-    this.applied = inputs;
+    if (inputs !== this.applied) {
+      // Write last, so that a node with a full or stalled disk still applies its renewed documents.
+      this.apply();
+      this.applied = inputs;
+      this.changesStored = this.changeStores.add().catch((error: unknown) => {
+        this.applied = '';
+        throw error;
+      });
+    }
+    await this.changesStored;
   }
 
   private tick(): void {
-    try {
-      if (this.held.length > 0 && this.live.driver.node.config.isClosed !== true)
-        releaseTrust(this).catch((error: Error) =>
-          this.log.error({ reason: error.message }, 'cannot apply the resubmitted rulings and peerings'),
-        );
-      this.applyChanges();
-      this.followWish();
-      submitCouncilCharter(this);
-      this.sync.tick();
-      this.lastError = '';
-    } catch (error) {
-      const reason = (error as Error).message;
-      if (reason !== this.lastError)
-        this.log.error({ reason }, 'cannot apply the signed documents; retrying');
-      this.lastError = reason;
-    }
+    if (this.held.length > 0 && this.live.driver.node.config.isClosed !== true)
+      releaseTrust(this).catch((error: Error) =>
+        this.log.error({ reason: error.message }, 'cannot apply the resubmitted rulings and peerings'),
+      );
+    Promise.all([this.applyChanges(), this.actOnBoard()]).then(
+      () => (this.lastError = ''),
+      ({ message: reason }: Error) => {
+        if (reason !== this.lastError)
+          this.log.error({ reason }, 'cannot apply the signed documents; retrying');
+        this.lastError = reason;
+      },
+    );
+  }
+
+  /** This does not wait for the disk. A card that a crash loses is replaced by one with a later date. */
+  private async actOnBoard(): Promise<void> {
+    this.followWish();
+    submitCouncilCharter(this);
+    this.sync.tick();
   }
 
   /** Makes the node join or leave, according to its owner's latest command. */
@@ -246,18 +271,18 @@ export class BoardReplica {
     this.console.ask(DOCUMENTS, { ...supplied, overrides, certificate }, () => true);
     for (const [peer, name] of displayNamesOf(board)) live.names.set(live.ids.idOf(peer), name);
     for (const { id, name } of live.config.launch?.roster ?? []) live.names.set(id, name);
-    // Write last, so that a node with a full disk still applies its renewed documents.
-    if (board.revision !== this.storedRevision) this.store();
-    if (certificate !== null && this.isMember) this.storeDocuments(supplied);
   }
 
-  private storeDocuments({ certificate, overrides }: SuppliedDocuments): void {
+  private async storeChanges(): Promise<void> {
+    if (this.board.revision !== this.storedRevision) await this.store();
+    const { certificate, overrides } = this.supplied!;
+    if (certificate === null || !this.isMember) return;
     const { folder, ids } = this.live;
     const stored = readDocuments(folder, ids);
     if (stored === null) return;
     const { attestations, record, seeds, peerings } = overrides;
     const documents = { ...stored, certificate, attestations, record, seeds, peerings };
-    if (!isDeepStrictEqual(documents, stored)) writeDocuments(folder, documents, ids);
+    if (!isDeepStrictEqual(documents, stored)) await writeDocumentsLater(folder, documents, ids);
   }
 
   /** Signs a new card if node.yaml has changed, or if the node leaves or returns. */

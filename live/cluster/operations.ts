@@ -76,12 +76,12 @@ export async function submit(replica: BoardReplica, body: Fields): Promise<objec
   const boots = await Promise.all(validators.map((one) => fetchBootNumber(replica, one)));
   const errors = batches.map((batch) => replica.board.mergeBatch(batch));
   for (const draft of drafts) errors.push(await receiveDraft(replica, draft));
-  replica.store();
+  await replica.store();
   return { ...view(replica), faults: errors.flatMap((one) => one ?? []).map(explain), boots };
 }
 
 /** For an operator or the node's owner: issues an invitation with this node as the sponsor. */
-export function invite(replica: BoardReplica, body: Fields): { line: string } {
+export async function invite(replica: BoardReplica, body: Fields): Promise<{ line: string }> {
   const { live, board } = replica;
   const purpose = body['purpose'] === 'peer' ? 'peer' : 'join';
   const { address } = live.driver.node.given;
@@ -91,7 +91,7 @@ export function invite(replica: BoardReplica, body: Fields): { line: string } {
     throw new ClusterError(`${live.config.name} has no address; invite from a node that others can reach`);
   const { secret, issued } = issue(replica.invitations, purpose);
   replica.invitations = issued;
-  replica.store();
+  await replica.store();
   return {
     line: formatInvitation({ purpose, address, sponsor: live.identity.id, genesis: board.genesis, secret }),
   };
@@ -104,13 +104,13 @@ export async function introduce(replica: BoardReplica, body: Fields): Promise<ob
   if (genesis === replica.board.genesis)
     throw new ClusterError("this is your own cluster's invitation; give it to the other cluster's operator");
   await replica.partners.exchange(genesis, { id: sponsor, address }, secret);
-  replica.store();
+  await replica.store();
   await replica.sync.withAllMembers();
   return view(replica);
 }
 
 /** For a node with an invitation: stores its application, and returns the cluster's founding documents. */
-export function apply(replica: BoardReplica, body: Fields, id: string): object {
+export async function apply(replica: BoardReplica, body: Fields, id: string): Promise<object> {
   const { live, board } = replica;
   const { ids } = live;
   const invitation = findUsable(replica.invitations, 'join', body['secret'], id);
@@ -133,7 +133,7 @@ export function apply(replica: BoardReplica, body: Fields, id: string): object {
   if (!board.mergeCard(card))
     throw new ClusterError("the application is invalid or the board is full; check this machine's clock");
   invitation.usedBy = id;
-  replica.store();
+  await replica.store();
   replica.log.info({ applicant: card.name, id }, 'a node has applied; the operators can sign its admission');
   return { documents, isAdmitted: board.grants.has(card.node), needed: board.authority.threshold };
 }
@@ -167,7 +167,7 @@ export function sync(replica: BoardReplica, body: Fields, id: string): object {
 }
 
 /** For a bridge of a partner, or of a cluster with an invitation: merges its report and returns this cluster's. */
-export function report(replica: BoardReplica, body: Fields, id: string): object {
+export async function report(replica: BoardReplica, body: Fields, id: string): Promise<object> {
   const { board, live, partners } = replica;
   const { ids } = live;
   const invitation =
@@ -192,7 +192,7 @@ export function report(replica: BoardReplica, body: Fields, id: string): object 
     throw new ClusterError("this node is not a bridge in its cluster's latest record");
   if (invitation !== null) {
     invitation.usedBy = id;
-    replica.store();
+    await replica.store();
   }
   partners.receiveCouncils(genesis, body['councils']);
   return {

@@ -25,10 +25,12 @@ export async function resubmitTrust(
   if (driver.node.config.isClosed !== true || takesRights(document)) return applyTrust(replica, document);
   const name = nameOfTrustDocument(ids, document);
   const own = replica.held.filter((one) => one.sender === sender);
-  if (own.some((one) => nameOfTrustDocument(ids, one.document) === name)) return '';
-  if (own.length >= MAX_BATCHES) return because('board-full');
-  replica.held = [...replica.held, { sender, document }];
-  replica.store();
+  if (!own.some((one) => nameOfTrustDocument(ids, one.document) === name)) {
+    if (own.length >= MAX_BATCHES) return because('board-full');
+    replica.held = [...replica.held, { sender, document }];
+  }
+  // A repeat waits too, because the first write may be unfinished.
+  await replica.store();
   return '';
 }
 
@@ -36,7 +38,7 @@ export async function resubmitTrust(
 export async function releaseTrust(replica: BoardReplica): Promise<void> {
   const { held, live, log } = replica;
   replica.held = [];
-  replica.store();
+  await replica.store();
   for (const { sender, document } of held) {
     if (!isOperatorInOffice(live.driver.node.config, sender)) continue;
     const error = await applyTrust(replica, document);
@@ -52,7 +54,7 @@ async function applyTrust(replica: BoardReplica, { ruling, batch }: TrustDocumen
   }
   const error = mergeKeptBatch(board, batch!, live.driver.node.self);
   if (error !== null) return error;
-  replica.store();
+  await replica.store();
   // The other members accept an earlier term's ending only while they are closed.
   await replica.sync.withAllMembers();
   return '';

@@ -7,9 +7,9 @@ import type { Fields } from './operations.ts';
 import { deliverRevocations } from './revocation-delivery.ts';
 
 /** For any key: merges a partner's list, and confirms it once it is in force at this node and on its disk. */
-export function receiveRevocations(replica: BoardReplica, body: Fields, id: string): object {
+export async function receiveRevocations(replica: BoardReplica, body: Fields, id: string): Promise<object> {
   const receipt = replica.partners.receiveRevocations(body, id);
-  replica.applyChanges();
+  await replica.applyChanges();
   return { receipt };
 }
 
@@ -17,7 +17,7 @@ export function receiveRevocations(replica: BoardReplica, body: Fields, id: stri
 export async function relayRevocations(replica: BoardReplica, body: Fields): Promise<object> {
   const { board, live, sync } = replica;
   const list = fromJson(revocationListShape, body['list'], live.ids, 'list');
-  replica.applyChanges();
+  await replica.applyChanges();
   const shared = sync.withAllMembers();
   try {
     return { receipt: jsonOf(receiptShape, await deliverRevocations(live.identity, board, list), live.ids) };

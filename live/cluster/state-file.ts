@@ -14,6 +14,7 @@ import {
 import { MAX_OPERATORS } from '../../core/schema/admission-documents.ts';
 import { trustDocumentShape } from '../../core/board/trust-documents.ts';
 import { fieldsOf, fromJson, JsonError, parseJson } from '../base/json-shape.ts';
+import { onDiskThread } from '../devices/disk-thread.ts';
 import { writeWithSpare } from '../devices/spare-files.ts';
 import { issuedInvitationShape, MAX_INVITATIONS } from './invitations.ts';
 import { boardShape, jsonOf, MAX_BATCHES } from '../../core/board/shapes.ts';
@@ -45,6 +46,14 @@ export function readState(folder: string, ids: Ids): ClusterState | null {
 }
 
 export function writeState(folder: string, state: ClusterState, ids: Ids): void {
-  const text = `${JSON.stringify({ format: FORMAT, ...(jsonOf(stateShape, { held: null, ...state }, ids) as object) })}\n`;
-  writeWithSpare(folder, CLUSTER_FILE, text);
+  writeWithSpare(folder, CLUSTER_FILE, textOf(state, ids));
+}
+
+/** Like `writeState`, but does not block. */
+export function writeStateLater(folder: string, state: ClusterState, ids: Ids): Promise<void> {
+  return onDiskThread('writeWithSpare', folder, CLUSTER_FILE, textOf(state, ids));
+}
+
+function textOf(state: ClusterState, ids: Ids): string {
+  return `${JSON.stringify({ format: FORMAT, ...(jsonOf(stateShape, { held: null, ...state }, ids) as object) })}\n`;
 }

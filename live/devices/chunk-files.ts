@@ -1,12 +1,14 @@
 /** The files of pods' chunks. Each pod has its own files, so damage to one pod or its deletion never affects another. */
 import { createHash } from 'node:crypto';
-import { linkSync, readFileSync, renameSync } from 'node:fs';
+import { existsSync, linkSync, readFileSync, renameSync } from 'node:fs';
 import { open, stat, unlink, type FileHandle } from 'node:fs/promises';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Ref } from '../../core/kernel/shape.ts';
-import { makeFolderDurably, replaceFile, syncFolderLater, writeDurably } from '../base/durable-file.ts';
+import { replaceFile, syncFolderLater, writeDurably } from '../base/durable-file.ts';
 import { touchLocks } from '../base/lock.ts';
+import { onDiskThread } from './disk-thread.ts';
+import { GroupCommit } from './group-commit.ts';
 import { CONTENTS_FOLDER } from './stored-format.ts';
 
 const HASH = /^[0-9a-f]{64}$/;
@@ -31,6 +33,7 @@ export function isChunkName(pod: string, hash: string): boolean {
 export class ChunkFiles {
   private readonly nodeFolder: string;
   private readonly folder: string;
+  private readonly syncs = new GroupCommit<void>(() => syncFolderLater(this.folder));
 
   constructor(nodeFolder: string) {
     this.nodeFolder = nodeFolder;
@@ -38,13 +41,13 @@ export class ChunkFiles {
   }
 
   /** Creates or replaces a chunk's file. It is durable after the next `sync`. Rejects with file system errors. */
-  write(pod: string, { hash }: Ref, bytes: Uint8Array): Promise<void> {
-    makeFolderDurably(this.folder, 0o700);
+  async write(pod: string, { hash }: Ref, bytes: Uint8Array): Promise<void> {
+    if (!existsSync(this.folder)) await onDiskThread('makeFolderDurably', this.folder, 0o700);
     return replaceFile(this.pathOf(pod, hash), bytes, 0o600);
   }
 
   sync(): Promise<void> {
-    return syncFolderLater(this.folder);
+    return this.syncs.add();
   }
 
   async erase(pod: string, hash: string): Promise<void> {

@@ -114,8 +114,8 @@ export class Contents {
   }
 
   /** Stores a blob on disk for a record that will refer to it. Returns false if there is no room. */
-  keepApart(content: Ref, bytes: Uint8Array, publisher?: string): boolean {
-    return bytes.length <= MAX_CONTENT_BYTES && this.files?.adopt(content, bytes, publisher) === true;
+  async keepApart(content: Ref, bytes: Uint8Array, publisher?: string): Promise<boolean> {
+    return bytes.length <= MAX_CONTENT_BYTES && (await this.files?.adopt(content, bytes, publisher)) === true;
   }
 
   /** Stores bytes that the caller has verified. Returns false if they are too large or memory is full. */

@@ -16,6 +16,7 @@ import {
   AFFILIATION_KEY,
   diskEntryShape,
   MAX_DISK_PAGE,
+  MAX_DISK_WRITES,
   MEMBERSHIP_KEY,
   NODE_KEY,
   type DiskEntry,
@@ -32,31 +33,39 @@ import {
   VERIFY,
   VERIFY_RECORDS,
   type Loaded,
-  type Store,
 } from '../../core/schema/kinds.ts';
 import type { RecordsVerified } from '../../core/schema/pod-chunks.ts';
 import { KNOWN_HOSTS_KEY } from '../../core/schema/pod-records.ts';
 import { ContentFiles, refsOf } from './content-files.ts';
 import type { Contents } from './contents.ts';
 import type { Device, Respond } from './device.ts';
+import { diskThreadBusySinceMs, onDiskThread } from './disk-thread.ts';
+import { GroupCommit } from './group-commit.ts';
 import { isFull } from '../base/durable-file.ts';
 import { parseJournalName } from './journal-ring.ts';
 import { podOfKey, PodStore } from './pod-store.ts';
 import { markWriteOf } from '../../core/rollback/mark.ts';
 import { originOf } from './folder-origin.ts';
-import { findContentsInDamagedLogs, listDamagedLogs, type RecordLog } from './record-log.ts';
-import { withReserve } from './reserve.ts';
+import {
+  findContentsInDamagedLogs,
+  KEPT_RESERVE,
+  listDamagedLogs,
+  MAX_LINE_WRITES,
+  type RecordLog,
+} from './record-log.ts';
 import { BOOT_FILE, checkStoredFormat, CONTENTS_FOLDER, STORED_FORMAT, USAGE_FILE } from './stored-format.ts';
 import { UsageDatabase } from './usage-database.ts';
 import { readAndMigrate } from '../../migrations/nodes/usage-log.ts';
 import { FolderScrub, type ScrubEvents } from './folder-scrub.ts';
-import { clearLoss, LOG_PARTS, lossOf, noteLoss, readLoss, type Loss, type LossPart } from './loss.ts';
+import { LOG_PARTS, lossOf, noteLoss, readLoss, type Loss, type LossPart } from './loss.ts';
 import { writeWithSpare } from './spare-files.ts';
 import { QUICK_PAGES, UsageRepair } from './usage-repair.ts';
 import { BOOT_FILE_GUARD, bootCounterOf } from '../../migrations/nodes/folders.ts';
 const NODE_RECORD_KEYS: readonly string[] = [NODE_KEY, MEMBERSHIP_KEY, AFFILIATION_KEY, KNOWN_HOSTS_KEY];
 /** The rest of an envelope is left for its header and the keys of corrupt records. */
 const MAX_PAGE_BYTES = MAX_ENVELOPE_BYTES / 2;
+/** The disk counts as stalled once a write has waited this long. */
+const STALLED_MS = 5_000;
 
 export interface DiskEvents extends ScrubEvents {
   /** Called if the record log is a restored backup. */
@@ -67,10 +76,20 @@ export interface DiskEvents extends ScrubEvents {
   readonly onDamaged?: (pod: string, hash: string) => void;
 }
 
+interface LogStore {
+  readonly writes: readonly DiskWrite[];
+  /** Settles once the blobs of models and agents that the records refer to are written. */
+  readonly blobsWritten?: Promise<unknown>;
+}
+
 /**
  * Serves STORE, LOAD, VERIFY and VERIFY_RECORDS. Blobs are written before the record that refers to them. Those of models and agents are
  * verified before it is loaded. A full disk or a damaged blob is reported to the core. Any other I/O
  * error stops the node.
+ *
+ * A STORE is answered after its sync, which it shares with the STOREs that waited with it. Those of the log become durable
+ * in order, and so do those of usage records. One that brings a pod's chunks is overtaken by all but that pod's later ones.
+ * The core relies on no other order, because on a full disk any STORE may fail although a later one succeeds.
  */
 export class Disk implements Device {
   readonly usage: UsageDatabase;
@@ -94,8 +113,17 @@ export class Disk implements Device {
   private keepsStrays = false;
   /** The keys that the current sequence of LOADs has not returned yet, in descending order, and the last one returned. */
   private loading: { readonly keys: string[]; readonly after: string } | null = null;
-  /** Writes of usage records that wait for one shared commit. */
-  private readonly uncommitted: { readonly store: Store; readonly respond: Respond }[] = [];
+  private opening: Promise<void> | null = null;
+  private readonly logCommits = new GroupCommit<LogStore>((stores) => this.commitToLog(stores), {
+    maxItems: MAX_LINE_WRITES / MAX_DISK_WRITES,
+    // A deletion may use the reserve, and a new record may not.
+    splitsOn: isFull,
+  });
+  private readonly usageCommits = new GroupCommit<readonly DiskWrite[]>((stores) =>
+    this.usage.commit(stores.flat()),
+  );
+  /** The STOREs in progress with their start times, oldest first. */
+  private readonly storing = new Map<Promise<number>, number>();
 
   constructor(
     folder: string,
@@ -116,25 +144,14 @@ export class Disk implements Device {
   }
 
   handle(asked: Envelope, respond: Respond): void {
-    try {
-      this.log ??= this.open();
-      if (asked.kind === LOAD) respond(LOADED, this.pageOf(this.log, asked.body.after));
-      else if (asked.kind === STORE) this.store(this.log, asked.body, respond);
-      else if (asked.kind === VERIFY_RECORDS)
-        this.scrub!.readBack(asked.body.pod === '').then(
-          (isIntact) => respond(RECORDS_VERIFIED, { isIntact } satisfies RecordsVerified),
-          this.fail,
-        );
-      else if (asked.kind === VERIFY) {
-        const { pod, chunk } = asked.body;
-        (pod === '' ? this.files.verify(chunk) : this.pods!.verify(pod, chunk)).then(
-          (isIntact) => respond(VERIFIED, { pod, hash: chunk.hash, isIntact }),
-          this.fail,
-        );
-      }
-    } catch (error) {
-      this.fail(error as Error);
-    }
+    this.serve(asked, respond).catch(this.fail);
+  }
+
+  /** How long the oldest unfinished write has waited, or null unless the disk is stalled. */
+  get stalledMs(): number | null {
+    const [storingSinceMs = Infinity] = this.storing.values();
+    const waitedMs = performance.now() - Math.min(storingSinceMs, diskThreadBusySinceMs());
+    return waitedMs >= STALLED_MS ? waitedMs : null;
   }
 
   /** Reads the log and migrates its usage records. Until `recordBoot`, the previous release can still use the folder. */
@@ -153,8 +170,8 @@ export class Disk implements Device {
   }
 
   /** Records that other nodes have made up these parts of the loss. */
-  accountFor(parts: readonly LossPart[]): void {
-    clearLoss(this.folder, parts);
+  async accountFor(parts: readonly LossPart[]): Promise<void> {
+    await onDiskThread('clearLoss', this.folder, parts);
     for (const part of parts) delete this.loss[part];
   }
 
@@ -163,86 +180,130 @@ export class Disk implements Device {
     this.pods?.reportMissing().catch(this.fail);
   }
 
+  /** Waits for the writes in progress, so that none outlives the node's lock on its folder. */
   async close(): Promise<void> {
-    await this.pods?.close();
+    await this.opening?.catch(() => undefined);
+    this.pods?.close();
+    await Promise.allSettled(this.storing.keys());
     await this.scrub?.close();
-    this.usage.close();
+    await this.usage.closeAfterCommits();
   }
 
-  private store(log: RecordLog, store: Store, respond: Respond): void {
-    if (store.writes.every(({ key }) => podOfKey(key) !== null))
-      this.storePods(store, respond).catch(this.fail);
-    // A feature writes one key per STORE, so no batch spans both files.
-    else if (!store.writes.some(({ key }) => isUsageKey(key)))
-      respond(STORED, { condition: this.tryToStore(log, store) });
-    else if (this.uncommitted.push({ store, respond }) === 1) queueMicrotask(() => this.commitUsage());
-  }
-
-  private async storePods({ writes }: Store, respond: Respond): Promise<void> {
-    const condition = await this.pods!.store(writes);
-    if (condition === DISK_FULL) this.events.onFull?.();
-    else if (condition === DISK_FINE) this.eraseDeleted(writes);
-    respond(STORED, { condition });
-  }
-
-  /** Commits all the usage records of one turn of the driver together. */
-  private commitUsage(): void {
-    const batch = this.uncommitted.splice(0);
-    let condition: number = DISK_FINE;
-    try {
-      this.usage.write(
-        this.ids,
-        batch.flatMap(({ store }) => store.writes),
-      );
-      this.usageRepair.noteCommit();
-    } catch (error) {
-      if (!isFull(error)) return this.fail(error as Error);
-      this.events.onFull?.();
-      condition = DISK_FULL;
+  private async serve({ kind, body }: Envelope, respond: Respond): Promise<void> {
+    if (this.log === null) await (this.opening ??= this.open());
+    if (kind === LOAD) {
+      await Promise.allSettled(this.storing.keys());
+      respond(LOADED, this.pageOf(this.log!, body.after));
+    } else if (kind === STORE) {
+      const stored = this.store(body.writes);
+      this.storing.set(stored, performance.now());
+      const condition = await stored.finally(() => this.storing.delete(stored));
+      if (condition === DISK_FULL) this.events.onFull?.();
+      respond(STORED, { condition });
+    } else if (kind === VERIFY_RECORDS) {
+      const isIntact = await this.scrub!.readBack(body.pod === '');
+      respond(RECORDS_VERIFIED, { isIntact } satisfies RecordsVerified);
+    } else if (kind === VERIFY) {
+      const { pod, chunk } = body;
+      const isIntact = await (pod === '' ? this.files.verify(chunk) : this.pods!.verify(pod, chunk));
+      respond(VERIFIED, { pod, hash: chunk.hash, isIntact });
     }
-    for (const { respond } of batch) respond(STORED, { condition });
   }
 
-  private open(): RecordLog {
+  /** Resolves to the disk's condition. The old data stays until all the new data is written. */
+  private async store(writes: readonly DiskWrite[]): Promise<number> {
+    try {
+      if (writes.every(({ key }) => podOfKey(key) !== null)) return await this.storePods(writes);
+      // A feature writes one key per STORE, so no batch spans both files.
+      if (!writes.some(({ key }) => isUsageKey(key))) return await this.storeRecords(writes);
+      await this.usageCommits.add(writes);
+      return DISK_FINE;
+    } catch (error) {
+      if (isFull(error)) return DISK_FULL;
+      throw error;
+    }
+  }
+
+  private async storePods(writes: readonly DiskWrite[]): Promise<number> {
+    const condition = await this.pods!.store(writes);
+    if (condition === DISK_FINE) await this.eraseDeleted(writes);
+    return condition;
+  }
+
+  private async storeRecords(writes: readonly DiskWrite[]): Promise<number> {
+    const blobs = writes.flatMap(({ record }) => refsOf(record));
+    const missing = blobs.filter((content) => !this.files.lies(content));
+    const bytes = missing.map((content) => this.contents.get(content));
+    if (!bytes.every((one) => one !== undefined)) return DISK_FAILED;
+    await this.files.hold(blobs, () => {
+      const blobsWritten = Promise.all(missing.map((content, i) => this.files.write(content, bytes[i])));
+      // The commit reports a failure, but it may start later.
+      blobsWritten.catch(() => undefined);
+      return this.logCommits.add({ writes, blobsWritten });
+    });
+    return DISK_FINE;
+  }
+
+  /** On a full disk, the node's own records may use all the reserved space. Updates and deletions may use half of it. */
+  private async commitToLog(stores: readonly LogStore[]): Promise<void> {
+    const log = this.log!;
+    const writes = stores.flatMap((store) => store.writes);
+    if (writes.length === 0) return;
+    for (const { blobsWritten } of stores) await blobsWritten;
+    let keptReserve: number = KEPT_RESERVE.all;
+    if (writes.every(({ key }) => NODE_RECORD_KEYS.includes(key))) keptReserve = KEPT_RESERVE.none;
+    else if (writes.every(({ key, record }) => record === null || log.records.has(key)))
+      keptReserve = KEPT_RESERVE.half;
+    const replaced = await log.append(writes, keptReserve);
+    const hasSharedBlobs = (_: unknown, i: number): boolean => podOfKey(writes[i].key) === null;
+    const records = writes.map(({ record }) => record);
+    // The records are durable, so a failure to erase must not make the group look uncommitted.
+    await this.files
+      .replace(replaced.filter(hasSharedBlobs), records.filter(hasSharedBlobs))
+      .catch(this.fail);
+  }
+
+  private async open(): Promise<void> {
     const log = this.migrate();
-    this.usageRepair.noteCommit();
+    await onDiskThread('noteUsageCommit', this.folder);
     if (log.isPutBack) this.events.onPutBack?.();
     const isCurrent = log.loss === null && originOf(this.folder, log) === 'current';
     const marks = isCurrent ? [] : [markWriteOf(this.ids)];
     if (log.loss !== null) {
-      noteLoss(this.folder, LOG_PARTS, log.loss);
+      await onDiskThread('noteLoss', this.folder, LOG_PARTS, log.loss);
       // A host that believes it is alone would not wait for the others, whose addition may be among the lost records.
       const known = log.records.get(KNOWN_HOSTS_KEY)?.record.knownHosts;
       const isAlone = (known?.majority ? hostsIn(known.majority.set) : known?.hosts)?.length === 1;
       const forgotten = isAlone ? [{ key: KNOWN_HOSTS_KEY, record: null }] : [];
-      withReserve(this.folder, () => log.forgetStale([...marks, ...forgotten]));
-    } else if (log.isPutBack) withReserve(this.folder, () => log.forgetStale(marks));
-    else if (log.hasUsage) withReserve(this.folder, () => log.rewrite());
-    for (const [key, { record }] of log.records) if (podOfKey(key) === null) this.files.replace(null, record);
+      await log.forgetStale([...marks, ...forgotten]);
+    } else if (log.isPutBack) await log.forgetStale(marks);
+    else if (log.hasUsage) await log.rewrite();
+    const sharing = [...log.records].flatMap(([key, { record }]) => (podOfKey(key) === null ? record : []));
+    await this.files.replace([], sharing);
     const pods = new PodStore(log, {
       folder: this.folder,
       contents: this.contents,
-      append: (writes) => this.append(log, writes),
+      append: (writes) => this.logCommits.add({ writes }),
       onDamaged: (pod, hash) => this.events.onDamaged?.(pod, hash),
     });
     this.pods = this.contents.podStore = pods;
     pods.adoptShared((hash) => this.files.has(hash));
     // A damaged log may refer to a blob's only copy. Keep unreferenced files until the operator deletes that log.
     this.keepsStrays = 'replicas' in this.loss || log.isDamaged || listDamagedLogs(this.folder).length > 0;
-    if (this.keepsStrays) this.eraseDeleted([...log.records.values()]);
-    else this.files.sweep((names) => pods.findStrays(names));
+    if (this.keepsStrays) await this.eraseDeleted([...log.records.values()]);
+    else await this.files.sweep((names) => pods.findStrays(names));
     if ('replicas' in this.loss) this.podsWithStrays = pods.listPodsWithStrays();
     this.scrub = new FolderScrub(this.folder, log, this.usage, this.events);
-    return log;
+    this.log = log;
   }
 
   /** A deletion certificate covers every copy (R6.2-2), so a deletion also erases the files that were kept for a damaged log. */
-  private eraseDeleted(writes: readonly Pick<DiskWrite, 'record'>[]): void {
+  private async eraseDeleted(writes: readonly Pick<DiskWrite, 'record'>[]): Promise<void> {
     const pods = writes.flatMap(({ record }) =>
       record?.podMetadata?.deletion ? [record.podMetadata.pod] : [],
     );
     if (pods.length === 0 || !this.keepsStrays) return;
-    this.files.sweep((names) => {
+    await this.files.sweep((names) => {
       const strays = this.pods!.findStrays(names);
       const deleted = new Set(pods);
       const own = strays.filter((name) => deleted.has(name.slice(0, name.indexOf('-'))));
@@ -274,35 +335,6 @@ export class Disk implements Device {
     const next = keys.length > 0 ? last : '';
     this.loading = next === '' ? null : { keys, after: next };
     return { entries, corrupt: damaged, next, condition: DISK_FINE };
-  }
-
-  /** Stores a batch and returns the disk's condition. The old data stays until all the new data is written. */
-  private tryToStore(log: RecordLog, { writes }: Store): number {
-    try {
-      for (const content of writes.flatMap(({ record }) => refsOf(record))) {
-        if (this.files.lies(content)) continue;
-        const bytes = this.contents.get(content);
-        if (bytes === undefined) return DISK_FAILED;
-        this.files.write(content, bytes);
-      }
-      const replaced = writes.map(({ key }) => log.records.get(key)?.record ?? null);
-      this.append(log, writes);
-      writes.forEach(({ record }, i) => this.files.replace(replaced[i], record));
-      return DISK_FINE;
-    } catch (error) {
-      if (!isFull(error)) throw error;
-      this.events.onFull?.();
-      return DISK_FULL;
-    }
-  }
-
-  /** On a full disk, the node's own records may use all the reserved space. Updates and deletions may use half of it. */
-  private append(log: RecordLog, writes: readonly DiskWrite[]): void {
-    if (writes.length === 0) return;
-    const isOfNode = writes.every(({ key }) => NODE_RECORD_KEYS.includes(key));
-    if (isOfNode || writes.every(({ key, record }) => record === null || log.records.has(key)))
-      withReserve(this.folder, () => log.append(writes), isOfNode ? 0 : 0.5);
-    else log.append(writes);
   }
 }
 

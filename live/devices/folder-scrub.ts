@@ -4,11 +4,9 @@
  */
 import { statSync } from 'node:fs';
 import { join } from 'node:path';
-import { noteLoss } from './loss.ts';
+import { onDiskThread } from './disk-thread.ts';
 import type { RecordLog } from './record-log.ts';
-import { withReserve } from './reserve.ts';
 import { SharedPass } from './shared-pass.ts';
-import { repairFiles, updateSpares } from './spare-files.ts';
 import { RECORDS_FILE, USAGE_FILE } from './stored-format.ts';
 import type { UsageDatabase } from './usage-database.ts';
 import { UsageRepair } from './usage-repair.ts';
@@ -57,7 +55,7 @@ export class FolderScrub {
 
   /** Writes the first spares, and schedules the passes. */
   start(): void {
-    void this.attempt('records', async () => this.repairSmallFiles());
+    void this.attempt('records', () => this.repairSmallFiles());
     this.schedule(FIRST_SCRUB_MS);
   }
 
@@ -105,16 +103,19 @@ export class FolderScrub {
 
   private async repairRecords(): Promise<void> {
     if (!(await this.log.verify('all'))) {
-      withReserve(this.folder, () => this.log.rewrite());
+      await this.log.rewrite();
       if (!(await this.log.verify('all'))) throw new Error(`${RECORDS_FILE} is damaged again after a repair`);
       this.events.onRepaired?.(RECORDS_FILE);
     }
-    this.repairSmallFiles();
+    await this.repairSmallFiles();
   }
 
-  private repairSmallFiles(): void {
-    for (const name of repairFiles(this.folder)) this.events.onRepaired?.(name);
-    const intact = updateSpares(this.folder, this.events.isUsable ?? (() => true));
+  private async repairSmallFiles(): Promise<void> {
+    const { folder, events } = this;
+    for (const name of await onDiskThread('repairFiles', folder)) events.onRepaired?.(name);
+    const first = await onDiskThread('updateSpares', folder, []);
+    const usable = first.unchecked.filter((name) => events.isUsable?.(name) ?? true);
+    const { intact } = usable.length === 0 ? first : await onDiskThread('updateSpares', folder, usable);
     for (const name of intact) this.needed.add(name);
     const broken = [...this.needed].filter((name) => !intact.includes(name));
     if (broken.length > 0) throw new Error(`missing or invalid: ${broken.join(', ')}`);
@@ -124,7 +125,7 @@ export class FolderScrub {
     if (this.usageDamage === null) {
       const damage = await new UsageRepair(this.folder).scrub(this.usage, this.closing.signal);
       if (damage === null) return;
-      noteLoss(this.folder, ['usage'], damage);
+      await onDiskThread('noteLoss', this.folder, ['usage'], damage);
       this.usageDamage = damage;
       this.events.onUsageDamaged?.();
     }

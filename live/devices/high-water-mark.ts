@@ -6,6 +6,9 @@ import { readIfThere } from './damaged-reads.ts';
 const DIGITS = 16;
 const SYNC_MS = 5_000;
 
+/** The timers of the marks that have been raised but not synced, by path. */
+const unsynced = new Map<string, NodeJS.Timeout>();
+
 /**
  * A small file that says how far another file had grown, so that losing the end of that file does not look like a crash.
  *
@@ -14,7 +17,6 @@ const SYNC_MS = 5_000;
  */
 export class HighWaterMark {
   private readonly path: string;
-  private timer: NodeJS.Timeout | null = null;
 
   constructor(path: string) {
     this.path = path;
@@ -34,7 +36,7 @@ export class HighWaterMark {
     } catch {
       return;
     }
-    this.timer ??= setTimeout(() => this.sync(), SYNC_MS).unref();
+    if (!unsynced.has(this.path)) unsynced.set(this.path, setTimeout(() => this.sync(), SYNC_MS).unref());
   }
 
   /** Durably lowers the mark. Call it before the data is replaced with less. */
@@ -42,13 +44,15 @@ export class HighWaterMark {
     const current = this.read();
     try {
       this.write(Math.min(current ?? 0, value), true);
+      clearTimeout(unsynced.get(this.path));
+      unsynced.delete(this.path);
     } catch (error) {
       if (current !== null || !isFull(error)) throw error;
     }
   }
 
   private sync(): void {
-    this.timer = null;
+    unsynced.delete(this.path);
     try {
       syncFile(this.path);
     } catch {

@@ -1,6 +1,7 @@
 /** Journal rotation: a node's journal is split into files, and the oldest are deleted to stay within a size limit. */
 import { readdirSync, rmSync, statSync } from 'node:fs';
 import { join } from 'node:path';
+import { onDiskThread } from './disk-thread.ts';
 import { JournalWriter, type JournalHeader, type JournalStep } from './journal.ts';
 import type { NodeSnapshot } from './node-snapshot.ts';
 
@@ -96,15 +97,15 @@ export class JournalRing {
       return;
     const stateBytes = this.options.podStateBytes?.() ?? 0;
     if (stateBytes * SNAPSHOTS_PER_PART > this.partBytes) return this.extend(stateBytes);
-    this.writer?.close(this.options.sign);
+    void this.writer?.close(this.options.sign);
     this.writer = null;
     this.rotate();
   }
 
-  /** Ends the journal with a signed seal. */
-  close(): void {
+  /** Ends the journal with a signed seal. Resolves once the file is written. */
+  async close(): Promise<void> {
     this.isOver = true;
-    this.writer?.close(this.options.sign);
+    await this.writer?.close(this.options.sign);
   }
 
   /** Ends the journal without a seal. */
@@ -115,21 +116,15 @@ export class JournalRing {
 
   /** Lets the current file grow by another part, or ends the journal if there is no room for that. */
   private extend(stateBytes: number): void {
-    const { boot, room, onOutgrown } = this.options;
+    const { room, onOutgrown } = this.options;
+    const end = (): void => {
+      if (this.isOver) return;
+      void this.close();
+      onOutgrown?.(stateBytes * SNAPSHOTS_PER_PART * room.parts);
+    };
     this.dueBytes += this.partBytes;
-    try {
-      if (
-        this.writer !== null &&
-        this.dueBytes < room.bytes &&
-        this.makeRoom(nameOfJournal({ boot, part: this.part }))
-      )
-        return;
-    } catch (error) {
-      this.writer?.leave();
-      return this.suspend(error as Error);
-    }
-    this.close();
-    onOutgrown?.(stateBytes * SNAPSHOTS_PER_PART * room.parts);
+    if (this.writer === null || this.dueBytes >= room.bytes) end();
+    else this.makeRoom(end);
   }
 
   private rotate(): void {
@@ -142,39 +137,43 @@ export class JournalRing {
 
   private begin(header: JournalHeader): void {
     const { folder, boot } = this.options;
-    const name = nameOfJournal({ boot, part: ++this.part });
+    const path = join(folder, nameOfJournal({ boot, part: ++this.part }));
     this.dueBytes = this.partBytes;
-    try {
-      this.makeRoom(name);
-      const writer = new JournalWriter(join(folder, name), header, (error) => this.suspend(error));
-      if (writer.isOpen) this.writer = writer;
-      // The writer failed on its header line.
-      else rmSync(join(folder, name), { force: true });
-      // The header's snapshot may be large, so check the limit again.
-      this.makeRoom(name);
-    } catch (error) {
-      this.suspend(error as Error);
-    }
+    this.makeRoom();
+    this.writer = new JournalWriter(path, header, (error) => this.suspend(error));
+    // The header's snapshot may be large, so check the limit again.
+    this.makeRoom();
   }
 
   private suspend(error: Error): void {
+    const { writer } = this;
     this.writer = null;
+    writer?.leave();
     const isNew = this.restUntilMs === 0;
     this.restUntilMs = performance.now() + RETRY_MS;
     if (isNew) this.options.onGivenUp(error);
   }
 
-  /** Deletes the oldest files, except the current one, until another part fits. Returns false if it does not. */
-  private makeRoom(current: string): boolean {
-    const { folder, room } = this.options;
-    const files = listJournals(folder).map((name) => join(folder, name));
-    const sizes = files.map((path) => statSync(path).size);
-    let usedBytes = sizes.reduce((sum, size) => sum + size, 0);
-    files.forEach((path, i) => {
-      if (usedBytes + this.partBytes <= room.bytes || path === join(folder, current)) return;
-      rmSync(path, { force: true });
-      usedBytes -= sizes[i]!;
-    });
-    return usedBytes + this.partBytes <= room.bytes;
+  /** The disk thread does this before it writes any later entry. */
+  private makeRoom(onNoRoom = (): void => undefined): void {
+    const { folder, boot, room } = this.options;
+    const current = nameOfJournal({ boot, part: this.part });
+    onDiskThread('trimJournals', folder, current, room.bytes - this.partBytes).then(
+      (fits) => (fits ? undefined : onNoRoom()),
+      (error: Error) => this.suspend(error),
+    );
   }
+}
+
+/** Deletes the oldest files, except the current one, until all fit into `maxBytes`. Returns false if they do not. */
+export function trimJournals(folder: string, current: string, maxBytes: number): boolean {
+  const files = listJournals(folder).map((name) => join(folder, name));
+  const sizes = files.map((path) => statSync(path).size);
+  let usedBytes = sizes.reduce((sum, size) => sum + size, 0);
+  files.forEach((path, i) => {
+    if (usedBytes <= maxBytes || path === join(folder, current)) return;
+    rmSync(path, { force: true });
+    usedBytes -= sizes[i]!;
+  });
+  return usedBytes <= maxBytes;
 }

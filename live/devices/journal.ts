@@ -7,10 +7,10 @@
  * be forged.
  */
 import { hash } from 'node:crypto';
-import { closeSync, openSync, writeSync } from 'node:fs';
 import type { Now } from '../../core/kernel/time.ts';
 import type { Boot } from '../../core/node/node.ts';
 import type { RosterEntry } from '../base/identity.ts';
+import { onDiskThread } from './disk-thread.ts';
 import type { NodeSnapshot } from './node-snapshot.ts';
 
 export const JOURNAL_FORMAT = 1;
@@ -67,6 +67,8 @@ export interface JournalSeal {
 
 const FLUSH_MS = 200;
 const FLUSH_CHARACTERS = 1 << 16;
+/** The writer gives up rather than keep more than this in memory for a slow disk. */
+const MAX_WAITING_BYTES = 16_000_000;
 
 /** Extends the hash chain by one line. */
 export function chainOf(before: string, text: string): string {
@@ -80,19 +82,26 @@ export function chainLine(text: string, chain: string): string {
 
 export class JournalWriter {
   entries = 0;
-  private readonly file: number;
+  private readonly path: string;
   private readonly timer: NodeJS.Timeout;
   private chain = '';
   private buffer = '';
   /** Size of the entries, excluding the header. */
   entryBytes = 0;
-  isOpen = true;
+  private isOpen = true;
+  private hasGivenUp = false;
+  /** How much of the file has been passed to the disk thread, and how much of that is written. */
+  private sentBytes = 0;
+  private writtenBytes = 0;
+  /** Resolves when the latest write has ended. */
+  private flushed: Promise<void>;
   private readonly onGivenUp: (error: Error) => void;
 
   /** @param onGivenUp called if a write fails, e.g. on a full disk. The node keeps running without the journal. */
   constructor(path: string, header: JournalHeader, onGivenUp: (error: Error) => void = () => undefined) {
     this.onGivenUp = onGivenUp;
-    this.file = openSync(path, 'w', 0o600);
+    this.path = path;
+    this.flushed = onDiskThread('createFile', path, 0o600).catch((error: Error) => this.giveUp(error));
     this.timer = setInterval(() => this.flush(), FLUSH_MS);
     this.timer.unref();
     this.write(header);
@@ -120,12 +129,11 @@ export class JournalWriter {
     if (this.buffer.length >= FLUSH_CHARACTERS) this.flush();
   }
 
-  /** Ends the journal with a signed seal. */
-  close(sign: (hash: string) => string): void {
-    if (!this.isOpen) return;
-    const seal: JournalSeal = { sealed: true, entries: this.entries, signature: sign(this.chain) };
-    this.write(seal);
+  /** Ends the journal with a signed seal. Resolves once the file is written. */
+  close(sign: (hash: string) => string): Promise<void> {
+    if (this.isOpen) this.write({ sealed: true, entries: this.entries, signature: sign(this.chain) });
     this.leave();
+    return this.flushed;
   }
 
   /** Ends the journal without a seal. */
@@ -142,21 +150,33 @@ export class JournalWriter {
   }
 
   private flush(): void {
+    const { path, sentBytes: position } = this;
+    if (this.buffer === '') return;
+    if (position - this.writtenBytes > MAX_WAITING_BYTES)
+      return this.giveUp(new Error('the disk is too slow'));
     const bytes = Buffer.from(this.buffer);
     this.buffer = '';
-    try {
-      for (let written = 0; written < bytes.length;) written += writeSync(this.file, bytes, written);
-    } catch (error) {
-      this.end();
-      this.onGivenUp(error as Error);
-    }
+    this.sentBytes += bytes.length;
+    this.flushed = onDiskThread('writeAt', path, position, bytes).then(
+      () => void (this.writtenBytes += bytes.length),
+      async (error: Error) => {
+        this.giveUp(error);
+        // A file without its header cannot be replayed.
+        if (position === 0) await onDiskThread('removeFile', path).catch(() => undefined);
+      },
+    );
+  }
+
+  private giveUp(error: Error): void {
+    if (this.hasGivenUp) return;
+    this.hasGivenUp = true;
+    this.end();
+    this.onGivenUp(error);
   }
 
   private end(): void {
-    if (!this.isOpen) return;
     this.isOpen = false;
     clearInterval(this.timer);
-    closeSync(this.file);
   }
 }
 

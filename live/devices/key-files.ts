@@ -15,10 +15,10 @@ import {
   renameSync,
   statSync,
   unlinkSync,
-  writeSync,
 } from 'node:fs';
 import { join } from 'node:path';
-import { makeFolderDurably, syncFolder, writeDurably } from '../base/durable-file.ts';
+import { makeFolderDurably, syncFolder, writeDurably, writeWhole } from '../base/durable-file.ts';
+import { onDiskThread } from './disk-thread.ts';
 import { KEY_BYTES, idOfKey } from './encryption.ts';
 import { MOUNT_ENTRY } from './stored-format.ts';
 
@@ -33,6 +33,7 @@ export interface HeldKey {
   readonly key: Buffer;
 }
 
+/** Its changes run on the disk thread. The caller must not let two changes of one pod overlap. */
 export class KeyFiles {
   readonly held = new Map<number, HeldKey>();
   private readonly folder: string;
@@ -51,29 +52,27 @@ export class KeyFiles {
       if (found !== null) this.held.set(found.keyId, found);
       // A damaged key is not used, but it stays until its pod is deleted: it may be the last copy, with one bit flipped.
       const [, pod, name] = FILE.exec(file) ?? [];
-      if (pod === undefined) this.erase(file);
+      if (pod === undefined) eraseKeyFiles(folder, [file]);
       else this.noteFile(pod, parseInt(name!, 16));
     }
   }
 
-  /** Stores a key durably and returns its id. If it throws a file system error, nothing has changed. */
-  add(pod: string, key: Uint8Array): number {
+  /** Stores a key durably and returns its id. If it rejects with a file system error, nothing has changed. */
+  async add(pod: string, key: Uint8Array): Promise<number> {
     if (!POD.test(pod)) throw new Error(`a pod id must be a SHA-256 hash, found ${pod}`);
     const keyId = idOfKey(key);
-    if (this.verify(keyId)) return keyId;
-    this.write(keyFileName(pod, keyId), key);
+    if (await this.verify(keyId)) return keyId;
+    await this.store(keyFileName(pod, keyId), key);
     this.noteFile(pod, keyId);
     this.held.set(keyId, { pod, keyId, key: Buffer.from(key) });
     return keyId;
   }
 
   /** Reads a key's file, and rewrites it from memory if it is damaged. Returns false if the key is not held. */
-  verify(keyId: number): boolean {
+  async verify(keyId: number): Promise<boolean> {
     const held = this.held.get(keyId);
-    if (held === undefined) return false;
-    const file = keyFileName(held.pod, keyId);
-    if (readKey(this.folder, file) === null) this.write(file, held.key);
-    return true;
+    if (held !== undefined) await this.store(keyFileName(held.pod, keyId), held.key);
+    return held !== undefined;
   }
 
   /** Returns up to `most` ids of held keys above `after`, in ascending order. */
@@ -90,16 +89,18 @@ export class KeyFiles {
   }
 
   /** Erases all keys of a pod from disk and memory. */
-  destroy(pod: string): void {
-    for (const keyId of this.idsByPod.get(pod) ?? []) {
-      const file = keyFileName(pod, keyId);
-      if (existsSync(join(this.folder, file))) this.erase(file);
+  async destroy(pod: string): Promise<void> {
+    const keyIds = this.idsByPod.get(pod);
+    if (keyIds === undefined) return;
+    for (const keyId of keyIds) {
       if (this.held.get(keyId)?.pod !== pod) continue;
       this.held.get(keyId)!.key.fill(0);
       this.held.delete(keyId);
     }
     this.idsByPod.delete(pod);
     this.sorted = null;
+    const files = keyIds.map((keyId) => keyFileName(pod, keyId));
+    await onDiskThread('eraseKeyFiles', this.folder, files);
   }
 
   private noteFile(pod: string, keyId: number): void {
@@ -107,28 +108,39 @@ export class KeyFiles {
     this.sorted = null;
   }
 
-  /** A damaged file is overwritten in place, which needs no free space and leaves no nearly intact key behind. */
-  private write(file: string, key: Uint8Array): void {
-    const path = join(this.folder, file);
-    if (existsSync(path)) return overwrite(path, key);
-    makeFolderDurably(this.folder, 0o700);
-    writeDurably(path, key, 0o600);
+  /** The threads share the key's bytes, because a message would leave copies that cannot be zeroed. */
+  private async store(file: string, key: Uint8Array): Promise<void> {
+    const shared = new Uint8Array(new SharedArrayBuffer(key.length));
+    shared.set(key);
+    await onDiskThread('storeKeyFile', this.folder, file, shared).finally(() => shared.fill(0));
   }
+}
 
-  private erase(file: string): void {
+/** Writes a key's file unless it is intact. A damaged one is overwritten in place, which needs no free space and leaves no nearly intact key behind. */
+export function storeKeyFile(folder: string, file: string, key: Uint8Array): void {
+  const intact = readKey(folder, file);
+  if (intact !== null) return void intact.key.fill(0);
+  const path = join(folder, file);
+  if (existsSync(path)) return overwrite(path, key);
+  makeFolderDurably(folder, 0o700);
+  writeDurably(path, key, 0o600);
+}
+
+export function eraseKeyFiles(folder: string, files: readonly string[]): void {
+  for (const file of files.filter((name) => existsSync(join(folder, name)))) {
     // Renamed first, so that a start after a crash can distinguish this file from a damaged key.
-    const path = join(this.folder, `${file}.erasing`);
-    renameSync(join(this.folder, file), path);
+    const path = join(folder, `${file}.erasing`);
+    renameSync(join(folder, file), path);
     overwrite(path, randomBytes(statSync(path).size));
     unlinkSync(path);
-    syncFolder(this.folder);
+    syncFolder(folder);
   }
 }
 
 function overwrite(path: string, bytes: Uint8Array): void {
   const opened = openSync(path, 'r+');
   try {
-    for (let at = 0; at < bytes.length;) at += writeSync(opened, bytes, at, bytes.length - at, at);
+    writeWhole(opened, bytes, 0);
     ftruncateSync(opened, bytes.length);
     fsyncSync(opened);
   } finally {

@@ -24,6 +24,8 @@ import {
  * 2^−33. Nodes cannot see each other's counts, so each allows itself 1/256 of that per boot.
  */
 const MAX_ENCRYPTIONS_PER_KEY = 2 ** 24;
+/** Other writes wait for at most this many reads of key files. */
+const REPAIR_BATCH = 64;
 
 /** The KEYS device. It uses the node's root key and the pod keys that the node holds, and never reveals them. */
 export class Keys implements Device {
@@ -35,6 +37,8 @@ export class Keys implements Device {
   private readonly agreement = createAgreement();
   private readonly nonceKey = createKey();
   private readonly sealed = new Map<number, number>();
+  /** The latest unfinished call that uses each pod's keys. */
+  private readonly busy = new Map<string, Promise<void>>();
   private opened: KeyFiles | null = null;
 
   /** @param fail called on any I/O error other than a full disk. It stops the node. */
@@ -46,19 +50,22 @@ export class Keys implements Device {
   }
 
   handle(asked: Envelope, respond: Respond): void {
-    try {
-      this.answer(asked, respond);
-    } catch (error) {
-      this.fail(error as Error);
-    }
+    this.answer(asked, respond).catch(this.fail);
   }
 
   /** Rewrites the damaged key files from memory. */
-  repairAll(): void {
-    for (const keyId of this.opened?.held.keys() ?? []) this.verify(keyId);
+  async repairAll(): Promise<void> {
+    const keyIds = [...(this.opened?.held.keys() ?? [])];
+    while (keyIds.length > 0)
+      await Promise.all(keyIds.splice(0, REPAIR_BATCH).map((keyId) => this.verify(keyId)));
   }
 
-  private answer({ kind, body }: Envelope, respond: Respond): void {
+  /** Resolves once the calls in progress have ended. */
+  async settle(): Promise<void> {
+    await Promise.allSettled(this.busy.values());
+  }
+
+  private async answer({ kind, body }: Envelope, respond: Respond): Promise<void> {
     switch (kind) {
       case kinds.SIGN:
         return respond(kinds.SIGNED, {
@@ -67,24 +74,30 @@ export class Keys implements Device {
       case kinds.AGREE:
         return respond(kinds.AGREED, { agreement: this.agreement.publicKey });
       case kinds.NEW_KEY:
-        return respond(kinds.KEYED, this.keep(body.pod, createKey()));
+        return this.inTurn(body.pod, async () =>
+          respond(kinds.KEYED, await this.keep(body.pod, createKey())),
+        );
       case kinds.TAKE_KEY: {
         const { pod, keyId, wrapped } = body;
-        return respond(kinds.KEYED, this.keep(pod, this.unwrap(wrapped, pod, keyId)));
+        const key = this.unwrap(wrapped, pod, keyId);
+        return this.inTurn(pod, async () => respond(kinds.KEYED, await this.keep(pod, key)));
       }
       case kinds.LIST_KEYS:
         return respond(kinds.KEYS_LISTED, this.pageOf(body.after));
       case kinds.DESTROY_KEYS: {
         const { pod } = body;
-        this.files.destroy(pod);
+        await this.inTurn(pod, () => this.files.destroy(pod));
         return respond(kinds.KEYS_DESTROYED, { pod, isDone: true });
       }
       case kinds.VERIFY_KEYS: {
         const { pod, keys } = body;
-        return respond(kinds.KEYS_VERIFIED, { pod, keys: keys.filter((keyId) => !this.verify(keyId)) });
+        return this.inTurn(pod, async () => {
+          const areHeld = await Promise.all(keys.map((keyId) => this.verify(keyId)));
+          respond(kinds.KEYS_VERIFIED, { pod, keys: keys.filter((_, i) => !areHeld[i]) });
+        });
       }
       case kinds.WRAP:
-        return respond(kinds.WRAPPED, { wrapped: this.wrap(body) });
+        return this.inTurn(body.pod, async () => respond(kinds.WRAPPED, { wrapped: this.wrap(body) }));
       case kinds.SEAL:
         return respond(kinds.SEALED, { content: this.seal(body) });
       case kinds.OPEN:
@@ -92,14 +105,23 @@ export class Keys implements Device {
     }
   }
 
+  /** Runs `act` after the pod's earlier calls. Calls for other pods do not wait for this pod's disk writes. */
+  private inTurn(pod: string, act: () => Promise<void>): Promise<void> {
+    const done = (this.busy.get(pod)?.then(act) ?? act()).finally(() => {
+      if (this.busy.get(pod) === done) this.busy.delete(pod);
+    });
+    this.busy.set(pod, done);
+    return done;
+  }
+
   private get files(): KeyFiles {
     return (this.opened ??= new KeyFiles(this.folder));
   }
 
-  private keep(pod: string, key: Buffer | null): kinds.Keyed {
+  private async keep(pod: string, key: Buffer | null): Promise<kinds.Keyed> {
     if (key === null) return { pod, keyId: 0 };
     try {
-      return { pod, keyId: this.files.add(pod, key) };
+      return { pod, keyId: await this.files.add(pod, key) };
     } catch (error) {
       if (isFull(error)) return { pod, keyId: 0 };
       throw error;
@@ -108,9 +130,9 @@ export class Keys implements Device {
     }
   }
 
-  private verify(keyId: number): boolean {
+  private async verify(keyId: number): Promise<boolean> {
     try {
-      return this.files.verify(keyId);
+      return await this.files.verify(keyId);
     } catch (error) {
       if (isFull(error)) return false;
       throw error;

@@ -2,13 +2,8 @@
 import { rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { syncFolder, writeDurably } from '../base/durable-file.ts';
-import { LiveIds } from '../base/identity.ts';
 import { readIfThere } from './damaged-reads.ts';
-import { RecordLog } from './record-log.ts';
 import { withReserve } from './reserve.ts';
-import { findDamagedFiles } from './spare-files.ts';
-import { RECORDS_FILE } from './stored-format.ts';
-import { UsageRepair } from './usage-repair.ts';
 
 export const LOSS_FILE = 'loss.json';
 
@@ -63,22 +58,6 @@ function writeLoss(folder: string, loss: Loss): void {
     return withReserve(folder, () => writeDurably(path, `${JSON.stringify(loss)}\n`));
   rmSync(path, { force: true });
   syncFolder(folder);
-}
-
-/** Returns the remembered loss, and the damage that the next start would find. It writes nothing. */
-export function inspectFolder(folder: string, maxUsagePages = Infinity): Loss {
-  const { loss: ofLog } = new RecordLog(join(folder, RECORDS_FILE), new LiveIds([]));
-  const ofUsage = new UsageRepair(folder).findDamage(maxUsagePages);
-  return { ...readLoss(folder), ...(ofLog && lossOf(LOG_PARTS, ofLog)), ...(ofUsage && { usage: ofUsage }) };
-}
-
-/** Describes all damage and unaccounted loss in a folder, apart from pods' chunks and keys. The node may be running. */
-export function findLosses(folder: string, maxUsagePages = Infinity): LossReport[] {
-  const files = findDamagedFiles(folder).map((name) => ({
-    message: `${name} is damaged or missing.`,
-    remedy: 'Start the node, which restores the file from its spare copy.',
-  }));
-  return [...files, ...describeLoss(folder, inspectFolder(folder, maxUsagePages))];
 }
 
 export function describeLoss(folder: string, loss: Loss): LossReport[] {

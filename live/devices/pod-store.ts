@@ -1,23 +1,21 @@
 /**
- * The part of the DISK device that stores pods. Chunks are written, read and erased outside the event loop, and the records
- * of many pods share one sync of the log. The core has at most one STORE with chunks in progress for each pod.
+ * The part of the DISK device that stores pods. Chunks are written, read and erased outside the event loop, and the chunks
+ * of many pods share one sync of their folder. The core has at most one STORE with chunks in progress for each pod.
  */
 import { existsSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Ref } from '../../core/kernel/shape.ts';
-import { DISK_FAILED, DISK_FINE, DISK_FULL } from '../../core/schema/disk-conditions.ts';
-import { MAX_DISK_WRITES, type DiskRecord, type DiskWrite } from '../../core/schema/disk-records.ts';
+import { DISK_FAILED, DISK_FINE } from '../../core/schema/disk-conditions.ts';
+import type { DiskRecord, DiskWrite } from '../../core/schema/disk-records.ts';
 import { stagedKey } from '../../core/schema/pod-chunks.ts';
 import { metadataKey, podKey, savedCountersKey } from '../../core/schema/pod-records.ts';
-import { isFull } from '../base/durable-file.ts';
 import { ChunkFiles, chunkPathOf, isChunkName, type TakePiece } from './chunk-files.ts';
 import { refsOf } from './content-files.ts';
 import type { Contents } from './contents.ts';
-import { MAX_LINE_WRITES, type RecordLog } from './record-log.ts';
+import type { RecordLog } from './record-log.ts';
 import { CONTENTS_FOLDER, listChunkFiles } from './stored-format.ts';
 
 const PREFIXES = [podKey, metadataKey, savedCountersKey, stagedKey].map((keyOf) => keyOf(''));
-const MAX_GROUP = MAX_LINE_WRITES / MAX_DISK_WRITES;
 
 /** Returns the pod that a record's key belongs to, or null. */
 export function podOfKey(key: string): string | null {
@@ -28,8 +26,8 @@ export function podOfKey(key: string): string | null {
 export interface PodStoreOptions {
   readonly folder: string;
   readonly contents: Contents;
-  /** Appends to the log, and throws file system errors. */
-  readonly append: (writes: readonly DiskWrite[]) => void;
+  /** Appends durably to the log, and rejects with file system errors. */
+  readonly append: (writes: readonly DiskWrite[]) => Promise<void>;
   /** Called when a read finds that a chunk is damaged. */
   readonly onDamaged: (pod: string, hash: string) => void;
 }
@@ -39,23 +37,14 @@ interface Chunk {
   readonly chunk: Ref;
 }
 
-interface Commit {
-  readonly writes: readonly DiskWrite[];
-  readonly hasFiles: boolean;
-  readonly resolve: () => void;
-  readonly reject: (error: unknown) => void;
-}
-
 export class PodStore {
   private readonly log: RecordLog;
   private readonly options: PodStoreOptions;
   private readonly files: ChunkFiles;
-  /** The STORE in progress for each pod. */
+  /** The latest STORE in progress for each pod. */
   private readonly storing = new Map<string, Promise<unknown>>();
   /** The pod to whose file a blob in memory was last written. */
   private readonly writtenFor = new WeakMap<Uint8Array, string>();
-  private readonly uncommitted: Commit[] = [];
-  private isCommitting = false;
   private isClosed = false;
 
   constructor(log: RecordLog, options: PodStoreOptions) {
@@ -101,7 +90,7 @@ export class PodStore {
     });
   }
 
-  /** Resolves to the disk's condition once the records are durable and the files that they replace are erased. */
+  /** Resolves to the disk's condition once the records are durable and the files that they replace are erased. Rejects with file system errors. */
   store(writes: readonly DiskWrite[]): Promise<number> {
     const pods = [...new Set(writes.map(({ key }) => podOfKey(key)!))];
     const done = this.write(pods, writes).finally(() => {
@@ -146,10 +135,9 @@ export class PodStore {
           await this.reportIfDamaged(pod, chunk);
   }
 
-  /** Waits for the writes in progress, so that none outlives the node's lock on its folder. */
-  async close(): Promise<void> {
+  /** Ends `reportMissing`. */
+  close(): void {
     this.isClosed = true;
-    await Promise.allSettled(this.storing.values());
   }
 
   private async reportIfDamaged(pod: string, chunk: Ref): Promise<void> {
@@ -175,6 +163,7 @@ export class PodStore {
 
   private async write(pods: readonly string[], writes: readonly DiskWrite[]): Promise<number> {
     const { contents } = this.options;
+    const earlier = pods.flatMap((pod) => this.storing.get(pod) ?? []);
     const fresh: (Chunk & { readonly bytes: Uint8Array })[] = [];
     const added: Chunk[] = [];
     const dropped: Chunk[] = [];
@@ -198,10 +187,10 @@ export class PodStore {
     const release = contents.pods.hold(fresh.map(({ chunk }) => chunk));
     try {
       if (fresh.length > 0) await this.writeFiles(fresh);
-      await this.commit(writes, fresh.length > 0);
+      if (earlier.length > 0) await Promise.allSettled(earlier);
+      await this.options.append(writes);
     } catch (error) {
       await this.erase(added);
-      if (isFull(error)) return DISK_FULL;
       throw error;
     } finally {
       release();
@@ -218,43 +207,11 @@ export class PodStore {
     });
     for (const result of await Promise.allSettled(written))
       if (result.status === 'rejected') throw result.reason;
+    await this.files.sync();
   }
 
   private async erase(chunks: readonly Chunk[]): Promise<void> {
     for (const { pod, chunk } of chunks) await this.files.erase(pod, chunk.hash);
-  }
-
-  private commit(writes: readonly DiskWrite[], hasFiles: boolean): Promise<void> {
-    return new Promise((resolve, reject) => {
-      this.uncommitted.push({ writes, hasFiles, resolve, reject });
-      if (this.isCommitting) return;
-      this.isCommitting = true;
-      queueMicrotask(() => void this.commitAll());
-    });
-  }
-
-  private async commitAll(): Promise<void> {
-    while (this.uncommitted.length > 0) {
-      const group = this.uncommitted.splice(0, MAX_GROUP);
-      try {
-        if (group.some(({ hasFiles }) => hasFiles)) await this.files.sync();
-        this.append(group);
-      } catch (error) {
-        for (const { reject } of group) reject(error);
-      }
-    }
-    this.isCommitting = false;
-  }
-
-  /** On a full disk, each STORE is tried alone, because a deletion may use the reserve and a new pod may not. */
-  private append(group: readonly Commit[]): void {
-    try {
-      this.options.append(group.flatMap(({ writes }) => writes));
-      for (const { resolve } of group) resolve();
-    } catch (error) {
-      if (group.length > 1 && isFull(error)) for (const one of group) this.append([one]);
-      else for (const { reject } of group) reject(error);
-    }
   }
 }
 

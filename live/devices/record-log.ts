@@ -1,16 +1,5 @@
 /** A live node's append-only record log. Each line is an atomic batch of writes with a checksum. */
-import {
-  closeSync,
-  createReadStream,
-  existsSync,
-  fsyncSync,
-  openSync,
-  readdirSync,
-  readFileSync,
-  statSync,
-  truncateSync,
-  writeSync,
-} from 'node:fs';
+import { createReadStream, existsSync, readdirSync, readFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { crc32 } from 'node:zlib';
 import { isUsageKey } from '../../core/economy/usage/tables.ts';
@@ -30,12 +19,13 @@ import { podKey } from '../../core/schema/pod-records.ts';
 import { VERSION } from '../../core/node/version.ts';
 import { writeDurably } from '../base/durable-file.ts';
 import { hashBytes } from '../base/identity.ts';
+import { Serial } from '../base/serial.ts';
 import { RecordCompactor } from './compact-records.ts';
 import { readIfThere } from './damaged-reads.ts';
-import { HighWaterMark } from './high-water-mark.ts';
+import { onDiskThread } from './disk-thread.ts';
+import { DAMAGED, fingerprintOf, markerPathOf, markOf, placeOf, type LogFile } from './record-file.ts';
 import {
   checkLogHeader,
-  LENGTH_FILE,
   listChunkFiles,
   LOG_HEADER,
   RECORDS_FILE,
@@ -47,8 +37,6 @@ import { hasMarksAndSpares } from '../../migrations/nodes/folders.ts';
 const HEADER = `${LOG_HEADER}${STORED_FORMAT}`;
 /** Headers of older formats whose lines need no conversion. */
 const OLDER_HEADERS = Array.from({ length: STORED_FORMAT - 1 }, (_, i) => `${LOG_HEADER}${i + 1}`);
-/** A damaged log is preserved under its own name, this suffix and a hash of its bytes. */
-const DAMAGED = '.damaged-';
 /** Length of the SHA-256 prefix that starts each line. */
 const CHECK_DIGITS = 16;
 const NEWLINE = 0x0a;
@@ -66,6 +54,9 @@ const lineShape = recordShape({
   writes: list(recordShape({ key: diskKey, record: optional(diskRecordShape) }), MAX_LINE_WRITES),
 });
 
+/** The fraction of the reserve (reserve.ts) that a write must leave on a full disk. */
+export const KEPT_RESERVE = { none: 0, half: 0.5, all: 1 } as const;
+
 interface Held {
   readonly record: DiskRecord;
   /** The record's share of the line that wrote it. */
@@ -82,12 +73,14 @@ interface ReadOptions {
 }
 
 /**
- * Each batch is synced before `append` returns, and a high-water mark then stores the log's length. A torn line beyond
+ * Each batch is synced before `append` resolves, and a high-water mark then stores the log's length. A torn line beyond
  * that length was never acknowledged, and is ignored. Any other damage is a `loss`: every intact line still applies, but a
  * lost line may have replaced its records. A damaged file is copied before it is replaced.
  *
  * A marker file identifies the log by inode and creation time. This detects a restored backup, whose records may be
  * older than what the node has since told others. Overwriting the log in place is not detected.
+ *
+ * Changes run one at a time, on the disk thread. `records` shows a batch only once it is durable.
  */
 export class RecordLog {
   readonly records = new Map<string, Held>();
@@ -111,7 +104,7 @@ export class RecordLog {
   private sum = 0;
   /** The part of the file that `verify` has read. A rewrite replaces this object. */
   private verified = { sizeBytes: 0, sum: 0 };
-  private readonly mark: HighWaterMark;
+  private readonly changes = new Serial();
   /** The fingerprint of the current file, if this node wrote it. */
   private ownPrint = '';
   private readonly folderPrint: string;
@@ -126,12 +119,11 @@ export class RecordLog {
     this.path = path;
     this.onUsage = onUsage;
     this.encoder = new Encoder(ids);
-    this.mark = new HighWaterMark(join(dirname(path), LENGTH_FILE));
     this.folderPrint = isSnapshot ? '' : placeOf(dirname(path));
-    const markBefore = isSnapshot ? null : this.mark.read();
+    const markBefore = isSnapshot ? null : markOf(path).read();
     const bytes = given === undefined ? readIfThere(path) : given;
     // A running node may append or compact while another process reads its log.
-    const acknowledged = markBefore && Math.min(markBefore, this.mark.read() ?? 0);
+    const acknowledged = markBefore && Math.min(markBefore, markOf(path).read() ?? 0);
     this.hasMarker = existsSync(markerPathOf(path));
     this.isPutBack =
       isSnapshot ||
@@ -153,57 +145,58 @@ export class RecordLog {
     writeDurably(markerPathOf(this.path), fingerprintOf(this.path));
   }
 
-  /** Drops the records that are unsafe to use after a restore from backup, and applies the writes. Throws file system errors. */
-  forgetStale(writes: readonly DiskWrite[] = []): void {
-    if (writes.length > 0) this.take(writes, this.lineOf(writes).length);
-    for (const [key, { record }] of this.records) if (!outlivesBackup(record)) this.hold(key, null);
-    this.rewrite();
+  /** Drops the records that are unsafe to use after a restore from backup, and applies the writes. Rejects with file system errors. */
+  forgetStale(writes: readonly DiskWrite[] = []): Promise<void> {
+    return this.changes.run(() => {
+      if (writes.length > 0) this.take(writes, this.lineOf(writes).length);
+      for (const [key, { record }] of this.records) if (!outlivesBackup(record)) this.hold(key, null);
+      return this.replaceFile(KEPT_RESERVE.none);
+    });
   }
 
-  /** If this throws a file system error, nothing has changed. */
-  append(writes: readonly DiskWrite[]): void {
-    const mostBytes = Math.min(4 * this.neededBytes, this.neededBytes + MAX_SUPERSEDED_BYTES);
-    if (!this.isInPlace() || this.sizeBytes > Math.max(MIN_COMPACT_BYTES, mostBytes)) this.rewrite();
-    if (this.hasOlderHeader) this.upgradeHeader();
+  /** Resolves to the records that the writes have replaced. If it rejects with a file system error, nothing has changed. */
+  append(
+    writes: readonly DiskWrite[],
+    keptReserve: number = KEPT_RESERVE.all,
+  ): Promise<(DiskRecord | null)[]> {
     const line = this.lineOf(writes);
-    const file = openSync(this.path, 'a');
-    try {
-      writeWhole(file, line);
-      fsyncSync(file);
-    } catch (error) {
-      // Windows cannot truncate through a descriptor that was opened for appending.
-      truncateSync(this.path, this.sizeBytes);
-      throw error;
-    } finally {
-      closeSync(file);
-    }
-    this.sizeBytes += line.length;
-    this.sum = crc32(line, this.sum);
-    this.mark.raise(this.sizeBytes);
-    this.take(writes, line.length);
+    const tryToAppend = (): Promise<boolean> =>
+      onDiskThread('appendLine', this.describeFile(keptReserve), line, this.hasOlderHeader ? HEADER : null);
+    return this.changes.run(async () => {
+      const mostBytes = Math.min(4 * this.neededBytes, this.neededBytes + MAX_SUPERSEDED_BYTES);
+      const isFit = this.isSound && this.sizeBytes <= Math.max(MIN_COMPACT_BYTES, mostBytes);
+      if (!isFit || !(await tryToAppend())) {
+        // A rewrite usually frees more than it takes, so it may borrow the whole reserve or none.
+        await this.replaceFile(keptReserve === KEPT_RESERVE.all ? keptReserve : KEPT_RESERVE.none);
+        if (!(await tryToAppend())) throw new Error(`${this.path} was changed by another program`);
+      }
+      this.hasOlderHeader = false;
+      this.sizeBytes += line.length;
+      this.sum = crc32(line, this.sum);
+      return this.take(writes, line.length);
+    });
+  }
+
+  /** Compacts the log, leaving out superseded records. */
+  rewrite(): Promise<void> {
+    return this.changes.run(() => this.replaceFile(KEPT_RESERVE.none));
   }
 
   /** Reads the file back, or the part that no earlier call has read. Returns false if it needs a `rewrite`. */
   async verify(part: 'all' | 'new'): Promise<boolean> {
-    const { path, verified, sizeBytes, sum } = this;
-    const start = part === 'all' ? 0 : verified.sizeBytes;
-    let found = part === 'all' ? 0 : verified.sum;
-    try {
-      if (!this.isInPlace() || readIfThere(markerPathOf(path))?.includes(this.ownPrint) !== true)
-        return false;
-      if (start < sizeBytes)
-        for await (const piece of createReadStream(path, {
-          start,
-          end: sizeBytes - 1,
-          highWaterMark: 1 << 18,
-        }))
-          found = crc32(piece as Buffer, found);
-      if (this.verified !== verified) return this.verify('all');
-      if (found !== sum) return false;
-      if (this.mark.read() !== this.sizeBytes) this.mark.raise(this.sizeBytes);
-    } catch {
-      return false;
-    }
+    const expected = await this.changes.run(async () => {
+      const { verified, sizeBytes, sum } = this;
+      const file = this.describeFile(KEPT_RESERVE.all);
+      const isInPlace = this.isSound && (await onDiskThread('checkLog', file).catch(() => false));
+      return isInPlace ? { verified, sizeBytes, sum } : null;
+    });
+    if (expected === null) return false;
+    const { verified, sizeBytes, sum } = expected;
+    const known = part === 'all' ? { sizeBytes: 0, sum: 0 } : { ...verified };
+    const found = await extendSum(this.path, known.sum, known.sizeBytes, sizeBytes).catch(() => null);
+    // A rewrite may have replaced the file during the read.
+    if (await this.changes.run(() => this.verified !== verified)) return this.verify('all');
+    if (found !== sum) return false;
     Object.assign(verified, { sizeBytes, sum });
     return true;
   }
@@ -213,9 +206,9 @@ export class RecordLog {
     this.damagedBytes ??= readIfThere(this.path) ?? Buffer.alloc(0);
   }
 
-  /** Returns false if a line appended now could not be read again, e.g. because the file was truncated or deleted. */
-  private isInPlace(): boolean {
-    return this.isSound && statSync(this.path, { throwIfNoEntry: false })?.size === this.sizeBytes;
+  private describeFile(keptReserve: number): LogFile {
+    const { path, sizeBytes, ownPrint, folderPrint } = this;
+    return { path, sizeBytes, ownPrint, folderPrint, keptReserve };
   }
 
   /** Returns the loss. It decodes one line at a time, because the file may exceed the maximum length of a string. */
@@ -266,30 +259,21 @@ export class RecordLog {
     return true;
   }
 
-  /** The headers differ in one byte, so this write is atomic and needs no free space. */
-  private upgradeHeader(): void {
-    const file = openSync(this.path, 'r+');
-    try {
-      writeWhole(file, HEADER);
-      fsyncSync(file);
-    } finally {
-      closeSync(file);
-    }
-    this.hasOlderHeader = false;
-  }
-
+  /** Applies the writes in memory, and returns the records that they replace. */
   private take(
     writes: readonly DiskWrite[],
     lineBytes: number,
     compact = (record: DiskRecord) => record,
-  ): void {
+  ): (DiskRecord | null)[] {
     const sizeBytes = Math.ceil(lineBytes / writes.length);
-    for (const { key, record } of writes) {
+    return writes.map(({ key, record }) => {
+      const replaced = this.records.get(key)?.record ?? null;
       if (isUsageKey(key)) {
         this.hasUsage = true;
         this.onUsage?.({ key, record });
       } else this.hold(key, record && { record: compact(record), sizeBytes });
-    }
+      return replaced;
+    });
   }
 
   private hold(key: string, held: Held | null): void {
@@ -298,65 +282,48 @@ export class RecordLog {
     else this.records.set(key, held);
   }
 
-  /** Compacts the log, leaving out superseded records. */
-  rewrite(): void {
+  /** Encodes the records piece by piece, so that neither the event loop nor other users of the disk wait for all of them. */
+  private async replaceFile(keptReserve: number): Promise<void> {
     assert(
       !this.hasUsage || this.onUsage !== undefined,
       'usage records are migrated before the log is compacted',
     );
-    // A disk that was mounted over the folder has a log of its own.
-    if (placeOf(dirname(this.path)) !== this.folderPrint)
-      throw new Error(
-        `${dirname(this.path)} was replaced or mounted after the node started; restart the node`,
-      );
-    if (
-      this.ownPrint !== '' &&
-      existsSync(this.path) &&
-      !this.ownPrint.startsWith(`${statSync(this.path, { bigint: true }).ino} `)
-    )
-      this.preserve();
-    if (this.damagedBytes !== null) {
-      const bytes = this.damagedBytes;
-      // Copied, not renamed: a crash must not leave the node without a log.
-      writeDurably(`${this.path}${DAMAGED}${hashBytes(bytes).slice(0, 8)}`, bytes);
-      this.damagedBytes = null;
+    const file = this.describeFile(keptReserve);
+    const draft = await onDiskThread('startRewrite', file, this.damagedBytes);
+    this.damagedBytes = null;
+    let sizeBytes = 0;
+    let sum = 0;
+    try {
+      for (const piece of this.compactedPieces()) {
+        await onDiskThread('writePiece', file, draft, sizeBytes, piece);
+        sizeBytes += piece.length;
+        sum = crc32(piece, sum);
+      }
+      this.ownPrint = await onDiskThread('finishRewrite', file, draft);
+    } catch (error) {
+      await onDiskThread('discardRewrite', draft);
+      throw error;
     }
-    const contents = { length: 0, sum: 0 };
-    // If the old file is truncated, it must still look so after a crash.
-    const isShort = (statSync(this.path, { throwIfNoEntry: false })?.size ?? 0) < (this.mark.read() ?? 0);
-    writeDurably(this.path, this.piecesOf(contents), undefined, (aside) => {
-      if (!isShort) this.mark.lower(contents.length);
-      // The marker lists both files, so either is recognised after a crash. Renaming keeps a file's fingerprint.
-      writeDurably(markerPathOf(this.path), this.ownPrint + fingerprintOf(aside));
-    });
-    this.ownPrint = fingerprintOf(this.path);
-    this.sum = contents.sum;
+    this.sum = sum;
     this.verified = { sizeBytes: 0, sum: 0 };
     this.hasOlderHeader = false;
     this.hasUsage = false;
-    this.sizeBytes = contents.length;
+    this.sizeBytes = sizeBytes;
     this.isSound = true;
-    if (isShort) this.mark.lower(contents.length);
-    this.mark.raise(contents.length);
   }
 
-  /** Yields a compacted log in pieces, and adds up their length and CRC-32 in `total`. */
-  private *piecesOf(total: { length: number; sum: number }): Generator<Buffer> {
-    let text = `${HEADER}\n`;
-    const flush = (): Buffer => {
-      const piece = Buffer.from(text, 'latin1');
-      total.length += piece.length;
-      total.sum = crc32(piece, total.sum);
-      text = '';
-      return piece;
-    };
+  private *compactedPieces(): Generator<string> {
+    let piece = `${HEADER}\n`;
     for (const [key, { record }] of this.records) {
-      if (text.length >= PIECE_BYTES) yield flush();
+      if (piece.length >= PIECE_BYTES) {
+        yield piece;
+        piece = '';
+      }
       const line = this.lineOf([{ key, record }]);
       this.hold(key, { record, sizeBytes: line.length });
-      text += line;
+      piece += line;
     }
-    yield flush();
+    yield piece;
   }
 
   lineOf(writes: readonly DiskWrite[]): string {
@@ -402,28 +369,17 @@ function withChecksum(payload: string): string {
   return `${hashBytes(payload).slice(0, CHECK_DIGITS)} ${payload}`;
 }
 
-function markerPathOf(path: string): string {
-  return `${path}.here`;
-}
-
-/** Returns a file's inode and creation time, which a copy does not share. */
-function fingerprintOf(path: string): string {
-  const { ino, birthtimeNs } = statSync(path, { bigint: true });
-  return `${ino} ${birthtimeNs}\n`;
-}
-
-function placeOf(folder: string): string {
-  const stats = statSync(folder, { bigint: true, throwIfNoEntry: false });
-  return `${stats?.dev} ${stats?.ino}`;
-}
-
 /** Distinguishes a deleted log from that of a new node, whose mark is 0 until its first log is in place. */
 function hasExisted(path: string, acknowledged: number | null): boolean {
   const wasMarked = acknowledged === null ? existsSync(markerPathOf(path)) : acknowledged > 0;
   return wasMarked || listChunkFiles(dirname(path)).size > 0;
 }
 
-function writeWhole(file: number, text: string): void {
-  const bytes = Buffer.from(text, 'latin1');
-  for (let written = 0; written < bytes.length;) written += writeSync(file, bytes, written);
+/** Continues a CRC-32 with a file's bytes from `start` until before `end`. */
+async function extendSum(path: string, sum: number, start: number, end: number): Promise<number> {
+  let extended = sum;
+  if (start < end)
+    for await (const piece of createReadStream(path, { start, end: end - 1, highWaterMark: 1 << 18 }))
+      extended = crc32(piece as Buffer, extended);
+  return extended;
 }

@@ -1,8 +1,9 @@
 /** A reserve file that is deleted when the disk is full, so that a node can still boot, delete and withdraw consent. */
 import { randomBytes } from 'node:crypto';
-import { closeSync, openSync, rmSync, statfsSync, statSync, truncateSync, writeSync } from 'node:fs';
+import { closeSync, existsSync, openSync, rmSync, statfsSync, statSync, truncateSync } from 'node:fs';
 import { join } from 'node:path';
-import { isFull } from '../base/durable-file.ts';
+import { isFull, writeWhole } from '../base/durable-file.ts';
+import { onDiskThread } from './disk-thread.ts';
 
 const FILE = 'reserve';
 /** Enough to compact a node's record log, which happens at 64 kB, and to write its configuration. */
@@ -29,11 +30,26 @@ export function keepReserve(folder: string): void {
   growTo(folder, RESERVE_BYTES);
 }
 
+/** Like `keepReserve`, but only in a folder that has had a reserve. */
+export function refillReserve(folder: string): void {
+  if (existsSync(join(folder, FILE))) keepReserve(folder);
+}
+
+/** Returns true if the disk or quota is full. While the disk has space, it writes only if `isDoubtful`. */
+export function isDiskFull(folder: string, isDoubtful: boolean): boolean {
+  if (!isDoubtful && freeBytes(folder) >= MIN_FREE_BYTES) return false;
+  // Only a write can detect an exhausted quota.
+  const hasGrown = growTo(folder, RESERVE_BYTES + MIN_FREE_BYTES);
+  if (sizeOf(folder) > RESERVE_BYTES) truncateSync(join(folder, FILE), RESERVE_BYTES);
+  return !hasGrown;
+}
+
 /** Tracks whether a node's disk or quota is full. */
 export class DiskSpace {
   isFull = false;
   private readonly folder: string;
   private isDoubtful = false;
+  private isLooking = false;
 
   constructor(folder: string) {
     this.folder = folder;
@@ -44,13 +60,17 @@ export class DiskSpace {
     this.isDoubtful = true;
   }
 
-  /** Updates `isFull`. Call it periodically. It writes nothing while the disk has space. */
-  look(): void {
-    if (!this.isFull && !this.isDoubtful && freeBytes(this.folder) >= MIN_FREE_BYTES) return;
+  /** Updates `isFull`, unless an earlier call is still waiting for the disk. Call it periodically. */
+  async look(): Promise<void> {
+    if (this.isLooking) return;
+    const isDoubtful = this.isFull || this.isDoubtful;
     this.isDoubtful = false;
-    // Only a write can detect an exhausted quota.
-    this.isFull = !growTo(this.folder, RESERVE_BYTES + MIN_FREE_BYTES);
-    if (sizeOf(this.folder) > RESERVE_BYTES) truncateSync(join(this.folder, FILE), RESERVE_BYTES);
+    this.isLooking = true;
+    try {
+      this.isFull = await onDiskThread('isDiskFull', this.folder, isDoubtful);
+    } finally {
+      this.isLooking = false;
+    }
   }
 }
 
@@ -65,8 +85,7 @@ function growTo(folder: string, bytes: number): boolean {
   try {
     const file = openSync(join(folder, FILE), 'a', 0o600);
     try {
-      const noise = randomBytes(missing);
-      for (let written = 0; written < missing;) written += writeSync(file, noise, written);
+      writeWhole(file, randomBytes(missing));
     } finally {
       closeSync(file);
     }

@@ -8,9 +8,9 @@ import { salvageWritesOf } from '../../core/voiding/salvage.ts';
 import { LiveIds } from '../base/identity.ts';
 import { refsOf } from './content-files.ts';
 import { readKeys } from './key-files.ts';
-import { clearLoss, inspectFolder, LOG_PARTS, noteLoss, type Loss } from './loss.ts';
-import { MAX_LINE_WRITES, RecordLog } from './record-log.ts';
-import { withReserve } from './reserve.ts';
+import { inspectFolder } from './folder-inspection.ts';
+import { clearLoss, LOG_PARTS, noteLoss, type Loss } from './loss.ts';
+import { KEPT_RESERVE, MAX_LINE_WRITES, RecordLog } from './record-log.ts';
 import { repairFiles } from './spare-files.ts';
 import { checkStoredFormat, CONTENTS_FOLDER, listChunkFiles, RECORDS_FILE } from './stored-format.ts';
 import { readAndMigrate } from '../../migrations/nodes/usage-log.ts';
@@ -51,7 +51,10 @@ export function assessSalvage(folder: string): Salvage {
 }
 
 /** Keeps every intact record and every chunk, and accounts for the loss. It can be repeated after an interruption. */
-export function salvageFolder(folder: string, report: (progress: string) => void = () => undefined): Salvage {
+export async function salvageFolder(
+  folder: string,
+  report: (progress: string) => void = () => undefined,
+): Promise<Salvage> {
   repairFiles(folder);
   const salvage = assessSalvage(folder);
   const { usage, ledger = 'a salvage was interrupted' } = salvage.loss;
@@ -66,18 +69,18 @@ export function salvageFolder(folder: string, report: (progress: string) => void
     const log = readAndMigrate(folder, ids, report);
     // The node keeps chunks without a record for as long as this copy exists.
     if (salvage.pods.some(({ state }) => state !== 'whole')) log.preserve();
-    appendVoiding(folder, log, ids);
+    await appendVoiding(log, ids);
   }
   clearLoss(folder);
   return salvage;
 }
 
 /** Voids the grants and API keys that were issued until now. The node must be stopped. */
-export function voidEarlierAccess(folder: string): void {
+export async function voidEarlierAccess(folder: string): Promise<void> {
   const ids = new LiveIds([]);
   const log = readAndMigrate(folder, ids, () => undefined);
   if (log.loss !== null) noteLoss(folder, LOG_PARTS, log.loss);
-  appendVoiding(folder, log, ids);
+  await appendVoiding(log, ids);
 }
 
 function voidingOf({ records }: RecordLog, ids: LiveIds): DiskWrite[] {
@@ -88,12 +91,10 @@ function voidingOf({ records }: RecordLog, ids: LiveIds): DiskWrite[] {
   );
 }
 
-function appendVoiding(folder: string, log: RecordLog, ids: LiveIds): void {
-  withReserve(folder, () => {
-    const writes = voidingOf(log, ids);
-    log.forgetStale([markWriteOf(ids)]);
-    while (writes.length > 0) log.append(writes.splice(0, MAX_LINE_WRITES));
-  });
+async function appendVoiding(log: RecordLog, ids: LiveIds): Promise<void> {
+  const writes = voidingOf(log, ids);
+  await log.forgetStale([markWriteOf(ids)]);
+  while (writes.length > 0) await log.append(writes.splice(0, MAX_LINE_WRITES), KEPT_RESERVE.none);
 }
 
 function assessPods(

@@ -81,12 +81,20 @@ export function repairFiles(folder: string): string[] {
 }
 
 /**
- * Writes the spares that are missing, damaged or older than an edit. Returns the names of the files that are in order.
- * @param isUsable says whether a file's contents deserve a spare
+ * Writes the spares that are missing, damaged or older than an edit, but only of the files in `usable`.
+ * Returns the names of the files that are in order, and of those that would be if they were in `usable`.
  */
-export function updateSpares(folder: string, isUsable: (name: string) => boolean): string[] {
+export function updateSpares(
+  folder: string,
+  usable: readonly string[],
+): { intact: string[]; unchecked: string[] } {
   makeFolderDurably(join(folder, SPARE_FOLDER), 0o700);
-  return NAMES.filter((name) => {
+  const unchecked: string[] = [];
+  const isUsable = (name: string): boolean => {
+    if (!usable.includes(name)) unchecked.push(name);
+    return usable.includes(name);
+  };
+  const intact = NAMES.filter((name) => {
     if (!isLocal(folder, name)) {
       rmSync(sparePathOf(folder, name), { force: true });
       return isUsable(name);
@@ -100,6 +108,7 @@ export function updateSpares(folder: string, isUsable: (name: string) => boolean
     writeSpare(folder, name, copy);
     return true;
   });
+  return { intact, unchecked };
 }
 
 function isDamaged(name: Name, copy: Copy | null, spare: Copy | null): boolean {

@@ -23,6 +23,8 @@ import type { KeyRange, WritableTables } from '../../core/feature/archive.ts';
 import type { Ids } from '../../core/kernel/peers.ts';
 import type { DiskWrite } from '../../core/schema/disk-records.ts';
 import { isFull, syncFile, syncFolder, writeOnceDurably } from '../base/durable-file.ts';
+import { Serial } from '../base/serial.ts';
+import { onDiskThread } from './disk-thread.ts';
 import { withReserve } from './reserve.ts';
 
 type Database = Lmdb.RootDatabase<Buffer, Buffer>;
@@ -33,7 +35,7 @@ const CHECK_BYTES = 4;
 const LOCK_BYTES = 16 * 1024;
 /** After a failed write, the disk counts as full if the file cannot grow by this much. */
 const PROBE_BYTES = 64 * 1024;
-/** Cached values are saved with the next write. Until then, at most this many stay in memory. */
+/** Cached values are saved with the next commit. Until then, at most this many stay in memory. */
 const MAX_CACHED = 50_000;
 /** Address space for growth. When the file outgrows its mapping, LMDB adds a larger one and keeps the old one resident. */
 const SPARE_MAP_BYTES = 2 ** 30;
@@ -44,7 +46,10 @@ export class UsageDatabase implements WritableTables {
   private readonly cached = new Map<string, string>();
   /** Ends each copy that is in progress. */
   private readonly copies = new Set<() => void>();
+  private readonly commits = new Serial();
   private database: Database | null = null;
+  /** True during the first commit. Opening the file then would wait for that commit's lock. */
+  private isCreating = false;
 
   /** The file is opened on first use, and created by the first write. A draft is not durable until `publishDraft`. */
   constructor(path: string, isDurable = true) {
@@ -83,8 +88,28 @@ export class UsageDatabase implements WritableTables {
     this.putRow(`${table}/${key}`, value);
   }
 
+  /** Like `write`, but on the disk thread. It also saves the cached values. Reads show the writes once it has resolved. */
+  commit(writes: readonly DiskWrite[]): Promise<void> {
+    return this.commits.run(async () => {
+      const cached = new Map(this.cached);
+      this.isCreating = this.read(() => true) === undefined;
+      try {
+        await onDiskThread('writeUsage', this.path, writes, cached);
+      } finally {
+        this.isCreating = false;
+      }
+      for (const [name, value] of cached) if (this.cached.get(name) === value) this.cached.delete(name);
+      this.open().resetReadTxn();
+    });
+  }
+
+  /** Runs `act` while no commit is in progress. */
+  betweenCommits<T>(act: () => T): Promise<T> {
+    return this.commits.run(act);
+  }
+
   /** Applies the writes atomically, and syncs them. If it throws, nothing has changed; `isFull` recognises a full disk. */
-  write(ids: Ids, writes: readonly DiskWrite[]): void {
+  write(ids: Ids, writes: readonly DiskWrite[], cached: ReadonlyMap<string, string> = new Map()): void {
     if (this.database === null && !existsSync(this.path)) this.create();
     const database = this.open();
     try {
@@ -92,7 +117,7 @@ export class UsageDatabase implements WritableTables {
       database.readerCheck();
       database.transactionSync(() => {
         applyUsageWrites(this, ids, writes);
-        for (const [name, value] of this.cached) this.putRow(name, value);
+        for (const [name, value] of cached) this.putRow(name, value);
       });
     } catch (error) {
       // LMDB reports a partial write as EIO, so its error code does not identify a full disk.
@@ -101,7 +126,6 @@ export class UsageDatabase implements WritableTables {
         ? Object.assign(error as Error, { code: 'ENOSPC' })
         : this.explain(error);
     }
-    this.cached.clear();
   }
 
   /** Streams a consistent copy of the file. Writes continue, but reuse no pages until the stream ends or is destroyed. */
@@ -116,7 +140,7 @@ export class UsageDatabase implements WritableTables {
     return stream.once('close', end);
   }
 
-  /** Stops writes from reusing pages until the result is called. */
+  /** Stops writes from reusing pages until the result is called. Call it only `betweenCommits`. */
   hold(): () => void {
     const transaction = this.read((database) => {
       this.padFile(database);
@@ -130,6 +154,14 @@ export class UsageDatabase implements WritableTables {
     // Closing is synchronous, because all transactions are.
     void this.database?.close();
     this.database = null;
+  }
+
+  /** Waits for the commits in progress, and closes the file in both threads. */
+  closeAfterCommits(): Promise<void> {
+    return this.commits.run(async () => {
+      await onDiskThread('closeUsage', this.path);
+      this.close();
+    });
   }
 
   /** A crash must not leave a partly initialised file, so the file is made as a draft. */
@@ -165,7 +197,7 @@ export class UsageDatabase implements WritableTables {
   }
 
   private read<T>(query: (database: Database) => T): T | undefined {
-    if (this.database === null && !existsSync(this.path)) return undefined;
+    if (this.database === null && (this.isCreating || !existsSync(this.path))) return undefined;
     try {
       return query(this.open());
     } catch (error) {

@@ -46,12 +46,14 @@ export class UsageRepair {
   /** Like `findDamage`, for the running node that has the database open. */
   async scrub(database: UsageDatabase, signal: AbortSignal): Promise<string | null> {
     const check = this.check();
-    // The first step checks the header, which LMDB reads to hold the pages.
-    let step = check.next();
-    if (step.done === true) return step.value;
     let release: (() => void) | undefined;
     try {
-      release = database.hold();
+      let step = await database.betweenCommits(() => {
+        // The first step checks the header, which LMDB reads to hold the pages.
+        const first = check.next();
+        if (first.done !== true) release = database.hold();
+        return first;
+      });
       for (let pages = 1; step.done !== true; pages++) {
         if (pages % TURN_PAGES === 0) await nextTurn();
         step = signal.aborted ? check.return(null) : check.next();

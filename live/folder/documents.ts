@@ -18,6 +18,7 @@ import { clusterRecordShape, peeringShape, revocationShape } from '../../core/sc
 import { attestationShape, MAX_ATTESTATIONS, name } from '../../core/schema/manifest.ts';
 import { MAX_SUBJECTS, vouchShape } from '../../core/schema/standing-documents.ts';
 import { fieldsOf, fromJson, JsonError, parseJson, toJson } from '../base/json-shape.ts';
+import { onDiskThread } from '../devices/disk-thread.ts';
 import { writeWithSpare } from '../devices/spare-files.ts';
 import { parametersShape } from '../node/config.ts';
 import { upgradeParameters } from '../../migrations/nodes/folders.ts';
@@ -56,8 +57,16 @@ export function readDocuments(folder: string, ids: Ids): Documents | null {
 
 /** Replaces the file atomically. */
 export function writeDocuments(folder: string, documents: Documents, ids: Ids): void {
-  const text = `${JSON.stringify(documentsToJson(documents, ids), null, 1)}\n`;
-  writeWithSpare(folder, DOCUMENTS_FILE, text);
+  writeWithSpare(folder, DOCUMENTS_FILE, textOf(documents, ids));
+}
+
+/** Like `writeDocuments`, but does not block. */
+export function writeDocumentsLater(folder: string, documents: Documents, ids: Ids): Promise<void> {
+  return onDiskThread('writeWithSpare', folder, DOCUMENTS_FILE, textOf(documents, ids));
+}
+
+function textOf(documents: Documents, ids: Ids): string {
+  return `${JSON.stringify(documentsToJson(documents, ids), null, 1)}\n`;
 }
 
 export function documentsToJson(documents: Documents, ids: Ids): object {

@@ -12,7 +12,7 @@ import { join, relative } from 'node:path';
 import { VERSION } from '../../core/node/version.ts';
 import { KEY_FILE, readIdentity } from '../base/identity.ts';
 import { readKeys } from '../devices/key-files.ts';
-import { findLosses } from '../devices/loss.ts';
+import { findLosses } from '../devices/folder-inspection.ts';
 import { listDamagedLogs } from '../devices/record-log.ts';
 import { checkStoredFormat, CONTENTS_FOLDER, RECORDS_FILE, USAGE_FILE } from '../devices/stored-format.ts';
 import { withStablePages } from '../devices/usage-database.ts';

@@ -43,8 +43,8 @@ export function routeClusterAdmin(app: Express, host: AdminHost): void {
   );
   app.post(
     '/v1/cluster/rejoin',
-    handle((replica, body) => {
-      replica.rejoin(fromJson(seedShape, body, replica.live.ids, 'sponsor'));
+    handle(async (replica, body) => {
+      await replica.rejoin(fromJson(seedShape, body, replica.live.ids, 'sponsor'));
       return {};
     }),
   );

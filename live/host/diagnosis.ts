@@ -250,6 +250,13 @@ function* checkDisk({ disk, report, settings, damagedLogs }: Facts): Generator<P
       `The node offers more space for pods than the ${free} that are free.`,
       'Lower `podStorage.size` in node.yaml, or enlarge the disk.',
     );
+  const stalledMs = report?.diskStalledMs ?? null;
+  if (stalledMs !== null)
+    yield error(
+      'disk',
+      `The disk is stalled: a write has waited for ${Math.round(stalledMs / 1_000)} s.`,
+      'Check the disk, its load and the kernel log. The node continues by itself once the disk responds.',
+    );
   for (const problem of report?.diskFaults ?? [])
     yield error(
       'disk',

@@ -1,4 +1,4 @@
-/** Logs changes of a node's readiness, trust level, upstreams and open votes, and warns daily about documents that expire soon. */
+/** Logs changes of a node's readiness, disk, trust level, upstreams and open votes, and warns daily about documents that expire soon. */
 import type { Logger } from 'pino';
 import type { LiveNode } from '../node/live-node.ts';
 import { describeReach, readinessOf } from '../node/readiness.ts';
@@ -17,15 +17,18 @@ const JOIN_MS = 3_000;
 export class HealthLog {
   private readonly live: LiveNode;
   private readonly log: Logger;
+  private readonly onFailed: (error: Error) => void;
   private readonly votes: readonly VoteLog[];
   private timer: NodeJS.Timeout | undefined;
   private startedMs = 0;
   private warnedMs = -Infinity;
   private last = '';
+  private wasStalled = false;
   private conflicting: string[] = [];
   private level: number | null = null;
 
-  constructor(live: LiveNode, log: Logger) {
+  constructor(live: LiveNode, log: Logger, onFailed: (error: Error) => void) {
+    this.onFailed = onFailed;
     this.live = live;
     this.log = log;
     this.votes = [archiveOf, councilArchiveOf].map((read) => new VoteLog(live, log, read));
@@ -43,7 +46,8 @@ export class HealthLog {
   }
 
   private check(): void {
-    this.live.room.look();
+    this.live.room.look().catch(this.onFailed);
+    this.logStall();
     this.logReadiness();
     this.logTrust();
     this.logConflicts();
@@ -73,6 +77,13 @@ export class HealthLog {
         "all callers share Ollama's prompt cache, which cannot be turned off; use llama.cpp or vLLM to isolate them",
       );
     });
+  }
+
+  private logStall(): void {
+    const isStalled = this.live.disk.stalledMs !== null;
+    if (isStalled && !this.wasStalled) this.log.error('the disk is stalled; writes wait until it responds');
+    if (!isStalled && this.wasStalled) this.log.info('the disk responds again');
+    this.wasStalled = isStalled;
   }
 
   private logConflicts(): void {

@@ -101,6 +101,8 @@ export interface NodeReport {
   /** Absent like `pods`. */
   readonly notes?: readonly Note[];
   readonly isDiskFull: boolean;
+  /** How long the oldest unfinished write has waited, or null unless the disk is stalled. */
+  readonly diskStalledMs: number | null;
   /** True while the node waits for its peers after a restore, or its cluster is closed. */
   readonly isClosed?: boolean;
   /** The keys of node.yaml that have changed since the node read them. */
@@ -118,6 +120,7 @@ const NO_CLUSTER: NodeReport = {
   members: [],
   expiries: [],
   isDiskFull: false,
+  diskStalledMs: null,
   staleSettings: [],
 };
 
@@ -212,6 +215,7 @@ export async function reportRunning(host: AdminHost): Promise<NodeReport> {
       ...(mismatch ? [{ code: 'certificate-name', ...mismatch } as const] : []),
     ],
     isDiskFull: live.room.isFull,
+    diskStalledMs: live.disk.stalledMs,
     isClosed: node.config.isClosed === true,
     ...own,
   };

@@ -81,7 +81,7 @@ function throughBoard(console: NodeConsole, replica: BoardReplica): NodeConsole 
   const prepare = async (kind: number): Promise<void> => {
     if (kind !== JOIN) return;
     replica.hasLeft = false;
-    replica.store();
+    await replica.store();
     for (let ms = 0; !replica.isMember && ms < REJOIN_MS; ms += POLL_MS) await sleep(POLL_MS);
   };
   return {

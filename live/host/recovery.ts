@@ -127,7 +127,7 @@ export class Recovery {
     if ('replicas' in loss && !('policies' in loss) && hasReplicas(live)) parts.push('replicas');
     if ('usage' in loss && hasUsage(live, others)) parts.push('usage');
     if (parts.length === 0 || this.isClosed) return;
-    live.disk.accountFor(parts);
+    await live.disk.accountFor(parts);
     this.log.info({ parts }, 'recovered lost records from other nodes');
   }
 

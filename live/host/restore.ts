@@ -87,8 +87,8 @@ export async function restore(
     // A log that is missing or ends early need not look damaged.
     if (opened.isSalvage) {
       noteLoss(staging, LOG_PARTS, 'the backup was damaged');
-      salvageFolder(staging);
-    } else if (voidAccess) voidEarlierAccess(staging);
+      await salvageFolder(staging);
+    } else if (voidAccess) await voidEarlierAccess(staging);
     noteRestore(staging, opened.summary?.createdMs);
     chmodSync(folder, 0o700);
     // Move the key last, so that the node cannot start from a partial restore.

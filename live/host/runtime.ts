@@ -127,7 +127,7 @@ export class NodeRuntime {
     this.log = log;
     this.events = events;
     this.console = new LiveConsole(live);
-    this.health = new HealthLog(live, log);
+    this.health = new HealthLog(live, log, (error) => events.onFailed(error));
     this.recovery = new Recovery(live, log, (error) => events.onFailed(error));
     this.operations = new Operations(live, {
       diagnose: () => events.diagnose?.() ?? this.operations.service.run(),

@@ -150,8 +150,9 @@ export function createHttp(
 /** @param mayExplain false for strangers, because the reason lists the addresses of members */
 function sendHealth(live: LiveNode, response: Response, mayExplain: boolean): void {
   const { isReady, phase, reason } = readinessOf(live);
-  // A node with a full disk still counts as ready, because it can serve reads.
-  const disk = live.room.isFull ? { disk: 'full' } : {};
+  // A node with a full or stalled disk still counts as ready, because it can serve reads.
+  const full = live.room.isFull ? { disk: 'full' } : {};
+  const disk = live.disk.stalledMs === null ? full : { disk: 'stalled' };
   const why = phase === 'isolated' && mayExplain ? { reason } : {};
   response.status(isReady ? 200 : 503).json({ name: live.config.name, phase, ...why, ...disk });
 }

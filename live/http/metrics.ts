@@ -76,6 +76,9 @@ export class Metrics {
     this.gauge('disk_full', '1 if the disk is full and writes are refused, otherwise 0', () =>
       live.room.isFull ? 1 : 0,
     );
+    this.gauge('disk_stalled', '1 if a write has waited for the disk for 5 s, otherwise 0', () =>
+      live.disk.stalledMs === null ? 0 : 1,
+    );
     this.count('http_refused', 'HTTP requests rejected because of overload', () => open.refused);
     if (driver.node.config.manifest.podStorage !== null) this.watchPods();
     if (visitors !== null) this.watchVisitors(visitors);

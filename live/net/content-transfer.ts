@@ -71,7 +71,7 @@ export class ContentTransfer {
     return packed.includes(undefined) ? NOT_HELD : (packed as FrameContent[]);
   }
 
-  /** Stores a frame's blobs. Returns null if all are present, or a promise while the rest are downloaded. */
+  /** Stores a frame's blobs. Returns null if all are present, or a promise while some are written or downloaded. */
   unpack(
     envelope: Envelope,
     carried: readonly unknown[],
@@ -91,11 +91,15 @@ export class ContentTransfer {
       if (found !== null) return found;
       if (isGrant(sent)) missing.push({ content, token: sent });
     }
-    if (!this.storeAll(kind, refs, carried)) return NO_ROOM;
-    if (missing.length === 0) return null;
-    return source === undefined
-      ? contentError('nowhere to fetch content from')
-      : this.download(envelope, missing, source);
+    const fetchMissing = (isStored: boolean): ContentError | null | Promise<ContentError | null> => {
+      if (!isStored) return NO_ROOM;
+      if (missing.length === 0) return null;
+      return source === undefined
+        ? contentError('nowhere to fetch content from')
+        : this.download(envelope, missing, source);
+    };
+    const stored = this.storeAll(kind, refs, carried);
+    return stored instanceof Promise ? stored.then(fetchMissing) : fetchMissing(stored);
   }
 
   private async download(
@@ -115,18 +119,24 @@ export class ContentTransfer {
     };
     const fetched = await this.downloads.fetch({ source, place, pod: '', blobs, withRoom, onBytes });
     if (!Array.isArray(fetched)) return fetched;
-    return this.storeAll(kind, refs, fetched) ? null : NO_ROOM;
+    return (await this.storeAll(kind, refs, fetched)) ? null : NO_ROOM;
   }
 
-  /** Stores the verified bytes among `blobs`. Prompts and answers never reach the disk. */
-  private storeAll(kind: number, refs: readonly Ref[], blobs: readonly unknown[]): boolean {
-    return refs.every((content, i) => {
+  /** Stores the verified bytes among `blobs`. Prompts and answers never reach the disk, so they need no promise. */
+  private storeAll(
+    kind: number,
+    refs: readonly Ref[],
+    blobs: readonly unknown[],
+  ): boolean | Promise<boolean> {
+    const written: Promise<boolean>[] = [];
+    const isKept = refs.every((content, i) => {
       const bytes = blobs[i];
       if (!(bytes instanceof Uint8Array)) return true;
-      return isOutOfBand(kind, content)
-        ? this.contents.keepApart(content, bytes)
-        : this.contents.keep(content, bytes);
+      if (!isOutOfBand(kind, content)) return this.contents.keep(content, bytes);
+      written.push(this.contents.keepApart(content, bytes));
+      return true;
     });
+    return written.length === 0 ? isKept : Promise.all(written).then((all) => isKept && all.every(Boolean));
   }
 }
 

@@ -37,7 +37,7 @@ interface Arrival {
 }
 
 const MAX_TIMER_MS = 2 ** 31 - 1;
-/** A turn starts no further step after this time, because some steps wait for the disk. */
+/** A turn starts no further step after this time, because some steps read from the disk. */
 const MAX_TURN_MS = 20;
 
 export class Driver {

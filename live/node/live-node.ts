@@ -47,10 +47,10 @@ import { readUpstreams, type UpstreamConfig } from '../upstream/config.ts';
 import { Upstream } from '../upstream/upstream.ts';
 import { VERSION } from '../../core/node/version.ts';
 import type { ScrubEvents } from '../devices/folder-scrub.ts';
-import { noteLoss, type Loss } from '../devices/loss.ts';
+import type { Loss } from '../devices/loss.ts';
 import { USAGE_FILE } from '../devices/stored-format.ts';
 import { originOf } from '../devices/folder-origin.ts';
-import { UsageDamaged } from '../devices/usage-database.ts';
+import { onDiskThread } from '../devices/disk-thread.ts';
 import type { ListedRoute } from './listed-route.ts';
 
 export interface LiveNodeEvents {
@@ -292,7 +292,7 @@ export class LiveNode {
 
   /** Repairs what is damaged on disk, apart from chunks. Returns false if some damage remains. */
   async verifyDisk(): Promise<boolean> {
-    this.keys.repairAll();
+    await this.keys.repairAll();
     return (await this.disk.scrub?.scrub()) ?? true;
   }
 
@@ -304,7 +304,7 @@ export class LiveNode {
   /** Shuts down cleanly: stops the driver, seals the journal and closes the sockets. */
   async stop(): Promise<void> {
     this.driver.stop();
-    this.journal.close();
+    const sealed = this.journal.close();
     this.user?.close();
     this.console?.close();
     this.visitors?.close();
@@ -315,8 +315,8 @@ export class LiveNode {
     await nextTurn();
     this.http.closeAllConnections();
     await Promise.all([this.transport.close(), this.accelerator?.close()]);
-    await this.disk.close();
-    if (this.disk.scrub?.faults.has('records') === false) this.keys.repairAll();
+    await Promise.all([sealed, this.keys.settle(), this.disk.close()]);
+    if (this.disk.scrub?.faults.has('records') === false) await this.keys.repairAll();
   }
 
   private afterTurn(): void {
@@ -370,8 +370,10 @@ export class LiveNode {
   private fail(error: Error): void {
     this.driver.stop();
     this.journal.leave();
+    // The next start's quick check might miss the damage. If this note cannot be written either, the scrub finds it.
+    if (error.name === 'UsageDamaged')
+      onDiskThread('noteLoss', this.folder, ['usage'], `${USAGE_FILE} is damaged`).catch(() => undefined);
     this.events.onFailed(error);
-    if (error instanceof UsageDamaged) noteLoss(this.folder, ['usage'], `${USAGE_FILE} is damaged`);
   }
 }
 

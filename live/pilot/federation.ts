@@ -242,7 +242,7 @@ class LiveFederation implements Federation {
     await Promise.all(this.members.map(({ child }) => child?.stop()));
     removeFederationFile(this.folder);
     this.recorder.close();
-    this.writer.close();
+    await this.writer.close();
     this.log.info('stopped');
     await flushLog(this.log);
     this.release();

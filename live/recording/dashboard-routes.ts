@@ -93,7 +93,7 @@ export class DashboardRoutes {
   }
 
   async close(): Promise<void> {
-    (await this.dashboard?.catch(() => null))?.close();
+    await (await this.dashboard?.catch(() => null))?.close();
   }
 
   /** Returns the grant of the caller's session, or null after sending a 401. */

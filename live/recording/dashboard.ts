@@ -41,7 +41,7 @@ export class Dashboard {
     try {
       await dashboard.recorder.start(grant);
     } catch (error) {
-      dashboard.close();
+      await dashboard.close();
       throw error;
     }
     dashboard.timer = setInterval(() => dashboard.tick(), FRAME_PERIOD_MS).unref();
@@ -52,7 +52,7 @@ export class Dashboard {
     this.host = host;
     this.asking = routeAskTargets(host.live, host.feed);
     this.recorder = new ClusterRecorder(host.live, host.feed, (source) => {
-      this.writer?.close();
+      void this.writer?.close();
       this.writer = new SessionWriter(source, host.live.folder, (error) => host.onUnrecorded(error));
       this.view?.close();
       this.view = mountLiveView(source, (request) => host.isLoggedIn(request));
@@ -64,22 +64,22 @@ export class Dashboard {
     this.asking(request, response, () => this.view!.app(request, response, next));
   }
 
-  close(error?: unknown): void {
+  async close(error?: unknown): Promise<void> {
     clearInterval(this.timer);
     this.recorder.close();
-    this.writer?.close();
     this.view?.close();
     this.host.onClosed(error);
+    await this.writer?.close();
   }
 
   private tick(): void {
     const grant = this.host.findGrant();
-    if (grant === null || performance.now() - this.usedMs > IDLE_MS) return this.close();
+    if (grant === null || performance.now() - this.usedMs > IDLE_MS) return void this.close();
     try {
       this.recorder.tick(grant);
     } catch (error) {
       // A fault in the dashboard must not stop the node.
-      this.close(error);
+      void this.close(error);
     }
   }
 }

@@ -1,16 +1,6 @@
 /** Stores a live dashboard's data within a bounded amount of disk space, so that `watershed view` can show it later. */
-import {
-  appendFileSync,
-  existsSync,
-  mkdirSync,
-  readdirSync,
-  readFileSync,
-  renameSync,
-  rmSync,
-  statfsSync,
-  statSync,
-  writeFileSync,
-} from 'node:fs';
+import { existsSync } from 'node:fs';
+import { appendFile, mkdir, readdir, readFile, rename, rm, stat, statfs, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { Decisions } from '../../sim/record/decisions.ts';
 import type { Frame, RequestTrace } from '../../sim/record/frame.ts';
@@ -24,6 +14,7 @@ import {
   SESSION_FILES,
   SESSIONS_FOLDER,
 } from '../../viz/data/recording.ts';
+import { Serial } from '../base/serial.ts';
 import { anonymousDecisions, anonymousHeader, AnonymousTraces } from './anonymous-records.ts';
 
 export interface SessionLimits {
@@ -41,6 +32,8 @@ const MAX_EARLIER_SESSIONS = 20;
 const FLUSH_MS = 10_000;
 /** Billing totals are read rarely, because that queries the gateways. */
 const MONEY_MS = 5 * 60_000;
+/** While this many flushes wait for a stalled disk, the data of further ones is dropped. */
+const MAX_UNFINISHED_FLUSHES = 6;
 const LAST_MONEY_WAIT_MS = 1_000;
 
 export class SessionWriter {
@@ -56,6 +49,8 @@ export class SessionWriter {
   private money: Money | null = null;
   private writtenDecisions: Decisions | null = null;
   private isFailing = false;
+  private readonly writes = new Serial();
+  private unfinishedFlushes = 0;
   /** The files whose last append failed, and that may therefore end in an incomplete line. */
   private readonly torn = new Set<string>();
 
@@ -75,7 +70,7 @@ export class SessionWriter {
       (trace) => this.traces.push(anonymous.of(trace)),
     );
     this.timers = [
-      setInterval(() => this.flush(), FLUSH_MS).unref(),
+      setInterval(() => void this.flush(), FLUSH_MS).unref(),
       setInterval(() => void this.readMoney(), MONEY_MS).unref(),
     ];
   }
@@ -88,25 +83,27 @@ export class SessionWriter {
     clearTimeout(timer);
   }
 
-  /** Writes the pending data. It never throws. */
-  flush(): void {
+  /** Writes the pending data. It never rejects. */
+  async flush(): Promise<void> {
     const { frames, traces } = this;
-    if (frames.length === 0 && !existsSync(this.session)) return;
     this.frames = [];
     this.traces = [];
     try {
-      this.write(frames, traces);
+      if (++this.unfinishedFlushes > MAX_UNFINISHED_FLUSHES) throw new Error('the disk is too slow');
+      await this.writes.run(() => this.write(frames, traces));
       this.isFailing = false;
     } catch (error) {
       if (!this.isFailing) this.onError(error);
       this.isFailing = true;
+    } finally {
+      this.unfinishedFlushes--;
     }
   }
 
-  close(): void {
+  close(): Promise<void> {
     for (const timer of this.timers) clearInterval(timer);
     this.unsubscribe();
-    this.flush();
+    return this.flush();
   }
 
   private async readMoney(): Promise<void> {
@@ -118,18 +115,19 @@ export class SessionWriter {
     }
   }
 
-  private write(frames: readonly Frame[], traces: readonly RequestTrace[]): void {
-    const { bavail, bsize } = statfsSync(this.folder);
+  private async write(frames: readonly Frame[], traces: readonly RequestTrace[]): Promise<void> {
+    if (frames.length === 0 && !existsSync(this.session)) return;
+    const { bavail, bsize } = await statfs(this.folder);
     if (bavail * bsize < this.limits.minFreeBytes)
       throw new Error(
         `the dashboard is not recorded while less than ${this.limits.minFreeBytes / 1e6} MB of the disk is free`,
       );
-    if (!existsSync(join(this.session, SESSION_FILES.header))) this.begin();
-    this.append(SESSION_FILES.frames, frames, (all) => (all.length < 4 ? [] : thinFrames(all)));
-    this.append(SESSION_FILES.requests, traces, withoutOldest);
+    if (!existsSync(join(this.session, SESSION_FILES.header))) await this.begin();
+    await this.append(SESSION_FILES.frames, frames, (all) => (all.length < 4 ? [] : thinFrames(all)));
+    await this.append(SESSION_FILES.requests, traces, withoutOldest);
     const { decisions } = this.source;
     if (decisions !== this.writtenDecisions)
-      this.replace(
+      await this.replace(
         SESSION_FILES.decisions,
         fit(anonymousDecisions(decisions), JSON.stringify, this.limits.fileBytes, (all) => ({
           proposals: withoutOldest(all.proposals),
@@ -137,52 +135,58 @@ export class SessionWriter {
         })),
       );
     this.writtenDecisions = decisions;
-    if (this.money !== null)
-      this.replace(
+    const { money } = this;
+    if (money !== null)
+      await this.replace(
         SESSION_FILES.money,
-        fit(this.money, JSON.stringify, this.limits.fileBytes, (all) => ({
+        fit(money, JSON.stringify, this.limits.fileBytes, (all) => ({
           money: withoutOldest(all.money),
           lifelines: withoutOldest(all.lifelines),
           tariffs: withoutOldest(all.tariffs ?? []),
         })),
       );
-    this.money = null;
+    if (this.money === money) this.money = null;
   }
 
   /** Deletes the oldest sessions, and creates this one. */
-  private begin(): void {
+  private async begin(): Promise<void> {
     let bytes = 0;
     const earlier = listSessions(this.folder).filter((session) => session !== this.session);
-    earlier.reverse().forEach((session, i) => {
-      for (const name of readdirSync(session)) bytes += statSync(join(session, name)).size;
-      if (bytes > this.limits.earlierBytes || i >= MAX_EARLIER_SESSIONS) rmSync(session, { recursive: true });
-    });
-    mkdirSync(this.session, { recursive: true, mode: 0o700 });
-    this.replace(SESSION_FILES.header, JSON.stringify(anonymousHeader(this.source.header)));
+    for (const [i, session] of earlier.reverse().entries()) {
+      for (const name of await readdir(session)) bytes += (await stat(join(session, name))).size;
+      if (bytes > this.limits.earlierBytes || i >= MAX_EARLIER_SESSIONS)
+        await rm(session, { recursive: true });
+    }
+    await mkdir(this.session, { recursive: true, mode: 0o700 });
+    await this.replace(SESSION_FILES.header, JSON.stringify(anonymousHeader(this.source.header)));
     this.writtenDecisions = null;
   }
 
   /** Appends lines. If the file would exceed its limit, `shrink` is repeated until it is half as large. */
-  private append<T>(name: string, values: readonly T[], shrink: (all: readonly T[]) => readonly T[]): void {
+  private async append<T>(
+    name: string,
+    values: readonly T[],
+    shrink: (all: readonly T[]) => readonly T[],
+  ): Promise<void> {
     if (values.length === 0) return;
     const path = join(this.session, name);
     const text = linesOf(values);
-    const size = statSync(path, { throwIfNoEntry: false })?.size ?? 0;
+    const size = existsSync(path) ? (await stat(path)).size : 0;
     if (size + Buffer.byteLength(text) > this.limits.fileBytes || this.torn.has(name)) {
-      const lines = size === 0 ? [] : readFileSync(path, 'utf8').split('\n').slice(0, -1);
+      const lines = size === 0 ? [] : (await readFile(path, 'utf8')).split('\n').slice(0, -1);
       const all: readonly T[] = [...lines.map((line) => JSON.parse(line) as T), ...values];
-      this.replace(name, fit(all, linesOf, this.limits.fileBytes / 2, shrink));
+      await this.replace(name, fit(all, linesOf, this.limits.fileBytes / 2, shrink));
     } else {
       this.torn.add(name);
-      appendFileSync(path, text);
+      await appendFile(path, text);
     }
     this.torn.delete(name);
   }
 
-  private replace(name: string, text: string): void {
+  private async replace(name: string, text: string): Promise<void> {
     const path = join(this.session, name);
-    writeFileSync(`${path}.new`, text);
-    renameSync(`${path}.new`, path);
+    await writeFile(`${path}.new`, text);
+    await rename(`${path}.new`, path);
   }
 }
 

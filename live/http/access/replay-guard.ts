@@ -1,11 +1,14 @@
 /**
  * Replay protection: remembers signed requests until they expire. The table is a fixed-size file whose expired entries
  * are reused, so it works on a full disk and survives a crash. A power failure can lose the last few seconds.
+ *
+ * A request does not wait for the disk. The disk thread works in order, so it writes the entry before any record that the
+ * request causes.
  */
-import { openSync, readFileSync, writeSync } from 'node:fs';
+import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { gunzipSync, gzipSync } from 'node:zlib';
-import { isFull, writeDurably } from '../../base/durable-file.ts';
+import { onDiskThread } from '../../devices/disk-thread.ts';
 
 export const REPLAY_FILE = 'heard-requests';
 /** A request's hash selects one row, which has a fixed number of entries. */
@@ -15,19 +18,24 @@ const ROW_ENTRIES = 8;
 const UNTIL_BYTES = 8;
 const ENTRY_BYTES = 16;
 const ROW_BYTES = ROW_ENTRIES * ENTRY_BYTES;
+/** While this many entries wait for a stalled disk, further ones stay only in memory. */
+const MAX_UNWRITTEN = ROWS * ROW_ENTRIES;
 
 export type ReplayVerdict = 'new' | 'heard' | 'full';
 
 export class ReplayGuard {
   private readonly table: Buffer;
-  /** Null if the file cannot be created, in which case the table is kept only in memory. */
-  private readonly file: number | null;
+  private readonly path: string;
+  private unwritten = 0;
 
+  /** If the file cannot be created, the table is kept only in memory. */
   constructor(folder: string) {
     const path = join(folder, REPLAY_FILE);
     const known = readTable(path);
+    this.path = path;
     this.table = known ?? readTable(path, gunzipSync) ?? Buffer.alloc(ROWS * ROW_BYTES);
-    this.file = openTable(path, known === null ? this.table : null);
+    // A new table is written in full, to allocate its disk space.
+    if (known === null) onDiskThread('writeDurably', path, this.table, 0o600).catch(() => undefined);
   }
 
   /** Records a request by the SHA-256 of its signed text. After `full`, signing it again will select another row. */
@@ -49,11 +57,11 @@ export class ReplayGuard {
 
   /** A full copy-on-write disk refuses even an overwrite. The entry then stays in memory, so that the node still serves. */
   private store(at: number): void {
-    try {
-      if (this.file !== null) writeSync(this.file, this.table, at, ENTRY_BYTES, at);
-    } catch (error) {
-      if (!isFull(error)) throw error;
-    }
+    if (this.unwritten >= MAX_UNWRITTEN) return;
+    this.unwritten++;
+    // A message would copy the whole buffer behind a view.
+    const entry = Uint8Array.from(this.table.subarray(at, at + ENTRY_BYTES));
+    void Promise.allSettled([onDiskThread('writeAt', this.path, at, entry)]).then(() => this.unwritten--);
   }
 }
 
@@ -72,16 +80,6 @@ function readTable(path: string, decode = (bytes: Buffer): Buffer => bytes): Buf
   try {
     const bytes = decode(readFileSync(path));
     return bytes.length === ROWS * ROW_BYTES ? bytes : null;
-  } catch {
-    return null;
-  }
-}
-
-/** @param fresh a new table, which is written in full to allocate its disk space */
-function openTable(path: string, fresh: Buffer | null): number | null {
-  try {
-    if (fresh !== null) writeDurably(path, fresh, 0o600);
-    return openSync(path, 'r+');
   } catch {
     return null;
   }

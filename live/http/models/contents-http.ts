@@ -80,7 +80,7 @@ function sendGone(response: Response): void {
 }
 
 /** Stores a publisher's upload. It is deleted if the publisher stops sending before an envelope refers to it. */
-function storeUpload({ contents }: LiveNode, request: Request, response: Response): void {
+async function storeUpload({ contents }: LiveNode, request: Request, response: Response): Promise<void> {
   const bytes: unknown = request.body;
   const hash = String(request.params['hash']);
   if (!(bytes instanceof Uint8Array) || bytes.length === 0)
@@ -89,7 +89,7 @@ function storeUpload({ contents }: LiveNode, request: Request, response: Respons
   if (!isContentOf(content, bytes))
     return sendError(response, 400, 'BAD_REQUEST', 'the body does not match the hash in the path');
   const { publicKey } = readAuthorization(request.headers.authorization)!;
-  if (!contents.keepApart(content, bytes, publicKey))
+  if (!(await contents.keepApart(content, bytes, publicKey)))
     return sendError(response, 507, 'OVERLOADED', 'there is no space for the content; retry later');
   response.status(204).end();
 }

@@ -10,7 +10,8 @@ import { recordOf } from '../../../core/schema/disk-records.ts';
 import { writeDurably, writeOnceDurably } from '../../../live/base/durable-file.ts';
 import { withLock } from '../../../live/base/lock.ts';
 import { LiveIds, openIdentity } from '../../../live/base/identity.ts';
-import { KeyFiles } from '../../../live/devices/key-files.ts';
+import { eraseKeyFiles, storeKeyFile } from '../../../live/devices/key-files.ts';
+import { appendLine } from '../../../live/devices/record-file.ts';
 import { RecordLog } from '../../../live/devices/record-log.ts';
 import { makeFolder, removeFolder } from '../support/pilot.ts';
 import { lockFolder } from '../../../live/base/folder-lock.ts';
@@ -46,9 +47,8 @@ describe('on a system that lacks', () => {
     new RunDestination(join(folder, 'runs', 'one'), true).settle();
     const { id } = openIdentity(join(folder, 'owner'));
     expect(openIdentity(join(folder, 'owner')).id).to.equal(id);
-    const keys = new KeyFiles(join(folder, 'keys'));
-    keys.add(id, Buffer.alloc(32, 1));
-    keys.destroy(id);
+    storeKeyFile(join(folder, 'keys'), `${id}-1`, Buffer.alloc(32, 1));
+    eraseKeyFiles(join(folder, 'keys'), [`${id}-1`]);
     expect(fs.readdirSync(join(folder, 'keys'))).to.deep.equal([]);
     expect(withLock(lock, () => 'done')).to.equal('done');
   }
@@ -68,11 +68,11 @@ describe('on a system that lacks', () => {
     });
   });
 
-  it('truncation of a file opened for appending, a failed append is undone', () => {
+  it('truncation of a file opened for appending, a failed append is undone', async () => {
     const path = join(folder, 'records.log');
     const writes = [{ key: 'a', record: recordOf({ node: { epoch: 7, manifestVersion: 1 } }) }];
     const log = new RecordLog(path, new LiveIds([]));
-    log.append(writes);
+    await log.append(writes);
     const before = fs.readFileSync(path, 'latin1');
     const appending = new Set<number>();
     const openSync = (file: string, flags: string) => {
@@ -83,7 +83,8 @@ describe('on a system that lacks', () => {
     Object.assign(fs, { openSync });
     breakCall('ftruncateSync', 'EPERM', (file) => appending.has(file));
     breakCall('fsyncSync', 'ENOSPC');
-    expect(() => log.append(writes)).to.throw('ENOSPC');
+    const file = { path, sizeBytes: before.length, ownPrint: '', folderPrint: '', keptReserve: 1 };
+    expect(() => appendLine(file, log.lineOf(writes), null)).to.throw('ENOSPC');
     expect(fs.readFileSync(path, 'latin1')).to.equal(before);
   });
 

@@ -20,7 +20,7 @@ import { LOAD, VERIFY_RECORDS, type Loaded } from '../../../core/schema/kinds.ts
 import { hashBytes, openIdentity } from '../../../live/base/identity.ts';
 import { recordBoot } from '../../../live/devices/disk.ts';
 import { KeyFiles } from '../../../live/devices/key-files.ts';
-import { findLosses } from '../../../live/devices/loss.ts';
+import { findLosses } from '../../../live/devices/folder-inspection.ts';
 import { listDamagedLogs, RecordLog } from '../../../live/devices/record-log.ts';
 import { salvageFolder } from '../../../live/devices/salvage.ts';
 import { repairFiles, updateSpares } from '../../../live/devices/spare-files.ts';
@@ -97,7 +97,7 @@ describe("R6.1-12: damage in a node's folder", () => {
           expect(await restart()).not.to.include('node');
           for (const path of listDamagedLogs(folder)) rmSync(path);
         }
-        expect(salvageFolder(folder).pods.map(({ state }) => state)).to.include('no-replica');
+        expect((await salvageFolder(folder)).pods.map(({ state }) => state)).to.include('no-replica');
         await restart();
         expect(findLosses(folder)).to.deep.equal([]);
         expect(readdirSync(at('contents'))).to.have.length(5);
@@ -149,7 +149,7 @@ describe("R6.1-12: damage in a node's folder", () => {
     beforeEach(() => {
       openIdentity(folder);
       writeFileSync(at('node.yaml'), 'name: paris\n');
-      updateSpares(folder, () => true);
+      updateSpares(folder, updateSpares(folder, []).unchecked);
       for (const wallUs of [1e9, 2e9]) recordBoot(folder, wallUs);
     });
 
@@ -240,7 +240,7 @@ describe("R6.1-12: damage in a node's folder", () => {
         expect(findLosses(folder)[0]!.message).to.include('usage records');
         await disk.disk.close();
         await disk.store([], { key: 'a', record: null });
-        expect(salvageFolder(folder).voidsAccess).to.equal(false);
+        expect((await salvageFolder(folder)).voidsAccess).to.equal(false);
         expect(findLosses(folder)).to.deep.equal([]);
       });
   });

@@ -181,18 +181,18 @@ describe('the devices of a live node', function () {
       expect((await load(open())).entries).to.have.length(16);
     });
 
-    it('stores contents by hash, and deletes unreferenced ones', () => {
+    it('stores contents by hash, and deletes unreferenced ones', async () => {
       const contents = new Contents();
       const files = new ContentFiles(join(folder, 'contents'));
       contents.files = files;
       const content = contents.put(Buffer.from('what somebody asked'))!;
-      files.write(content, contents.get(content)!);
+      await files.write(content, contents.get(content)!);
       const later = new Contents();
       later.files = new ContentFiles(join(folder, 'contents'));
       expect(Buffer.from(later.get(content)!).toString()).to.equal('what somebody asked');
       writeFileSync(join(folder, 'contents', content.hash), 'something else');
       expect(later.get(content), 'a file that does not match its hash is ignored').to.equal(undefined);
-      files.sweep();
+      await files.sweep();
       expect(readdirSync(join(folder, 'contents'))).to.deep.equal([]);
       expect(later.get({ ...content, hash: '../key.pem' })).to.equal(undefined);
     });
@@ -203,7 +203,7 @@ describe('the devices of a live node', function () {
       const mark = `${path()}.here`;
       linkSync(path(), before);
       const log = new RecordLog(path(), ids);
-      log.forgetStale();
+      await log.forgetStale();
       expect(readFileSync(mark, 'utf8').split('\n')).to.have.length(3);
       expect(new RecordLog(path(), ids).isPutBack, 'after a complete rewrite').to.equal(false);
       renameSync(before, path());
@@ -212,11 +212,11 @@ describe('the devices of a live node', function () {
       renameSync(before, path());
       const copy = new RecordLog(path(), ids);
       expect(copy.isPutBack).to.equal(true);
-      copy.forgetStale();
+      await copy.forgetStale();
       expect(readFileSync(mark, 'utf8').split('\n'), 'the marker does not list the backup').to.have.length(2);
     });
 
-    it('stops the node if the log cannot be read or written', () => {
+    it('stops the node if the log cannot be read or written', async () => {
       const failed: string[] = [];
       const fail = (error: Error): void => void failed.push(error.message);
       const store = testEnvelope({ kind: STORE, body: { writes: [write('node', 1)] } });
@@ -226,8 +226,8 @@ describe('the devices of a live node', function () {
       mkdirSync(path());
       const load = testEnvelope({ kind: LOAD, body: { after: '' } });
       new Disk(folder, ids, new Contents(), fail).handle(load, () => expect.fail('the disk must not reply'));
-      expect(failed).to.have.length(2);
-      expect(failed[0]).to.match(/ENOENT/);
+      expect(await until(() => failed.length === 2, 10_000)).to.equal(true);
+      expect(failed.join()).to.match(/ENOENT/);
     });
   });
 

@@ -8,6 +8,7 @@ import {
   type JournalLimits,
   type JournalRingOptions,
 } from '../../../live/devices/journal-ring.ts';
+import { diskThreadDone } from '../support/disk-thread.ts';
 import { makeFolder, removeFolder } from '../support/pilot.ts';
 
 const HEADER: JournalHeader = {
@@ -51,12 +52,12 @@ describe('the journals of a live node', () => {
       ring.append({ cause: 'wake', now: { monoUs: i, wallUs: i }, input: null, outputs, broken: null });
   }
 
-  it('stay within their size limit across boots, by deleting the oldest part first', () => {
+  it('stay within their size limit across boots, by deleting the oldest part first', async () => {
     mkdirSync(join(folder, 'ring'));
     for (const boot of [1, 2, 3]) {
       const ring = open('ring', boot);
       write(ring, 60);
-      ring.close();
+      await ring.close();
     }
     const names = listJournals(join(folder, 'ring'));
     expect(names).to.deep.equal([
@@ -79,7 +80,7 @@ describe('the journals of a live node', () => {
     }
   });
 
-  it('take no snapshot of many pods, and end with a sealed file at the limit', () => {
+  it('take no snapshot of many pods, and end with a sealed file at the limit', async () => {
     mkdirSync(join(folder, 'pods'));
     const needed: number[] = [];
     const ring = open('pods', 1, ROOM, {
@@ -88,6 +89,7 @@ describe('the journals of a live node', () => {
       onOutgrown: (bytes) => needed.push(bytes),
     });
     write(ring, 300);
+    await diskThreadDone();
     expect([listJournals(join(folder, 'pods')), needed, givenUp]).to.deep.equal([
       ['journal-1.jsonl'],
       [480_000],
@@ -98,18 +100,18 @@ describe('the journals of a live node', () => {
     expect(JSON.parse(text.trimEnd().split('\n').at(-1)!)).to.include({ sealed: true });
   });
 
-  it('are not written if the size limit is 0', () => {
+  it('are not written if the size limit is 0', async () => {
     mkdirSync(join(folder, 'none'));
     const ring = open('none', 1, { bytes: 0, parts: 8 });
     write(ring, 10);
-    ring.close();
+    await ring.close();
     expect([listJournals(join(folder, 'none')), ring.entries]).to.deep.equal([[], 0]);
   });
 
-  it('report a write failure once, without stopping the node', () => {
+  it('report a write failure once, without stopping the node', async () => {
     const ring = open('nowhere', 1);
     write(ring, 100);
-    ring.close();
+    await ring.close();
     expect(givenUp).to.have.length(1);
     expect(givenUp[0]).to.include('ENOENT');
   });

@@ -26,6 +26,8 @@ import {
 } from '../support/pilot.ts';
 import { configIn } from '../support/local-nodes.ts';
 
+import { diskThreadDone } from '../support/disk-thread.ts';
+
 describe('the journal of a live node', function () {
   this.timeout(30_000);
   const folder = makeFolder();
@@ -274,6 +276,7 @@ describe('the journal of a live node', function () {
     expect(await until(() => broken !== null, 5_000)).to.equal(true);
     journal.leave();
     driver.stop();
+    await diskThreadDone();
     expect(sent.filter((name) => name === nameOfKind(FOUND))).to.deep.equal([]);
     expect(nameOfKind(BEAT)).to.equal('HEARTBEAT/beat');
     const { verdict } = replayJournal(file);

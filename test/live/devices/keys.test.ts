@@ -47,18 +47,20 @@ class Asked {
     });
   }
 
-  ask<T>(kind: number, body: unknown): T {
-    let answer: unknown;
-    this.keys.handle(testEnvelope({ kind, body }), (_kind, sent) => (answer = sent));
-    return answer as T;
+  ask<T>(kind: number, body: unknown): Promise<T> {
+    return new Promise((resolve) =>
+      this.keys.handle(testEnvelope({ kind, body }), (_kind, answer) => resolve(answer as T)),
+    );
   }
 
-  get agreement(): string {
-    return this.ask<kinds.Agreed>(kinds.AGREE, {}).agreement;
+  async agree(): Promise<string> {
+    const { agreement } = await this.ask<kinds.Agreed>(kinds.AGREE, {});
+    return agreement;
   }
 
-  get listed(): number[] {
-    return this.ask<kinds.KeysListed>(kinds.LIST_KEYS, { after: 0 }).keys.map(({ keyId }) => keyId);
+  async list(): Promise<number[]> {
+    const { keys } = await this.ask<kinds.KeysListed>(kinds.LIST_KEYS, { after: 0 });
+    return keys.map(({ keyId }) => keyId);
   }
 
   /** Copies content to another node, as the transport would. */
@@ -79,153 +81,165 @@ describe('the KEYS device of a live node', () => {
   });
 
   /** Creates two key holders, and a gateway that receives the wrapped key. */
-  function stage() {
+  async function stage() {
     const [first, second, gateway] = ['first', 'second', 'gateway'].map(
       (name) => new Asked(join(folder, name)),
     );
-    const { keyId } = first.ask<kinds.Keyed>(kinds.NEW_KEY, { pod: POD });
-    const wrapFor = (from: Asked, to: Asked): Ref => {
-      const { agreement } = to;
-      const { wrapped } = from.ask<kinds.Wrapped>(kinds.WRAP, { pod: POD, keyId, agreement });
+    const { keyId } = await first.ask<kinds.Keyed>(kinds.NEW_KEY, { pod: POD });
+    const wrapFor = async (from: Asked, to: Asked): Promise<Ref> => {
+      const agreement = await to.agree();
+      const { wrapped } = await from.ask<kinds.Wrapped>(kinds.WRAP, { pod: POD, keyId, agreement });
       from.give(wrapped!, to);
       return wrapped!;
     };
     return { first, second, gateway, keyId, wrapFor };
   }
 
-  it('R6.1-4: lets one gateway decrypt what another encrypted, although neither stores the key', () => {
-    const { first, second, gateway, keyId, wrapFor } = stage();
-    const taken = wrapFor(first, second);
-    expect(second.ask(kinds.TAKE_KEY, { pod: POD, keyId, wrapped: taken })).to.deep.equal({
+  it('R6.1-4: lets one gateway decrypt what another encrypted, although neither stores the key', async () => {
+    const { first, second, gateway, keyId, wrapFor } = await stage();
+    const taken = await wrapFor(first, second);
+    expect(await second.ask(kinds.TAKE_KEY, { pod: POD, keyId, wrapped: taken })).to.deep.equal({
       pod: POD,
       keyId,
     });
     const plain = gateway.contents.put(Buffer.from('Dear diary'))!;
-    const wrapped = wrapFor(first, gateway);
+    const wrapped = await wrapFor(first, gateway);
     const asked = { pod: POD, keyId, wrapped, content: plain, bound: BOUND };
-    const sealed = gateway.ask<kinds.Sealed>(kinds.SEAL, asked).content!;
+    const sealed = (await gateway.ask<kinds.Sealed>(kinds.SEAL, asked)).content!;
     expect(sealed).to.deep.include({ keyId, sizeBytes: 10 + 28 });
     expect(Buffer.from(gateway.contents.get(sealed)!).includes('diary')).to.equal(false);
-    const again = gateway.ask<kinds.Sealed>(kinds.SEAL, asked).content!;
+    const again = (await gateway.ask<kinds.Sealed>(kinds.SEAL, asked)).content!;
     expect(again.hash, 'a repeated write can continue its transfer').to.equal(sealed.hash);
     const others = [
       { bound: hashBytes('another write') },
       { content: gateway.contents.put(Buffer.from('Dear Diary')) },
     ];
-    const nonces = [{}, ...others].map((changes) => {
-      const { content } = gateway.ask<kinds.Sealed>(kinds.SEAL, { ...asked, ...changes });
-      return gateway.contents.get(content!)!.subarray(0, 12).join();
-    });
+    const nonces = await Promise.all(
+      [{}, ...others].map(async (changes) => {
+        const { content } = await gateway.ask<kinds.Sealed>(kinds.SEAL, { ...asked, ...changes });
+        return gateway.contents.get(content!)!.subarray(0, 12).join();
+      }),
+    );
     expect(new Set(nonces).size, 'any other input gets another nonce').to.equal(3);
     const elsewhere = new Asked(join(folder, 'elsewhere'));
     gateway.give(sealed, elsewhere);
-    const opening = { ...asked, content: sealed, wrapped: wrapFor(second, elsewhere) };
-    const open = (changes: object) =>
-      elsewhere.ask<kinds.Opened>(kinds.OPEN, { ...opening, ...changes }).content;
-    const opened = open({})!;
+    const opening = { ...asked, content: sealed, wrapped: await wrapFor(second, elsewhere) };
+    const open = async (changes: object) =>
+      (await elsewhere.ask<kinds.Opened>(kinds.OPEN, { ...opening, ...changes })).content;
+    const opened = (await open({}))!;
     expect(opened.hash, 'the journal does not get the plain hash').not.to.contain(plain.hash);
     expect(elsewhere.contents.reveal(opened)).to.deep.equal(plain);
     expect(Buffer.from(elsewhere.contents.get(opened)!).toString()).to.equal('Dear diary');
-    expect(open({ bound: hashBytes('another write') })).to.equal(null);
-    expect(open({ pod: OTHER })).to.equal(null);
-    expect(open({ keyId: keyId + 1 })).to.equal(null);
-    expect(open({ wrapped })).to.equal(null);
-    expect(gateway.listed).to.deep.equal([]);
+    expect(await open({ bound: hashBytes('another write') })).to.equal(null);
+    expect(await open({ pod: OTHER })).to.equal(null);
+    expect(await open({ keyId: keyId + 1 })).to.equal(null);
+    expect(await open({ wrapped })).to.equal(null);
+    expect(await gateway.list()).to.deep.equal([]);
     expect(
       existsSync(join(folder, 'gateway', 'keys')) && readdirSync(join(folder, 'gateway', 'keys')),
     ).not.to.include(POD);
   });
 
-  it('R6.1-4: keeps a key in a private file across a restart, which invalidates wrapped keys', () => {
-    const { first, gateway, keyId, wrapFor } = stage();
+  it('R6.1-4: keeps a key in a private file across a restart, which invalidates wrapped keys', async () => {
+    const { first, gateway, keyId, wrapFor } = await stage();
     const [file] = readdirSync(join(folder, 'first', 'keys'));
     expect(statSync(join(folder, 'first', 'keys', file)).mode & 0o777).to.equal(0o600);
     expect(statSync(join(folder, 'first', 'keys')).mode & 0o777).to.equal(0o700);
     const restarted = new Asked(join(folder, 'first'));
-    expect(restarted.listed).to.deep.equal([keyId]);
-    expect(restarted.agreement).not.to.equal(first.agreement);
+    expect(await restarted.list()).to.deep.equal([keyId]);
+    expect(await restarted.agree()).not.to.equal(await first.agree());
     const plain = gateway.contents.put(Buffer.from('x'))!;
-    const wrapped = wrapFor(first, gateway);
+    const wrapped = await wrapFor(first, gateway);
     const later = new Asked(join(folder, 'gateway'));
     gateway.give(plain, later);
     gateway.give(wrapped, later);
     const asked = { pod: POD, keyId, wrapped, content: plain, bound: BOUND };
-    expect(later.ask<kinds.Sealed>(kinds.SEAL, asked).content).to.equal(null);
+    expect((await later.ask<kinds.Sealed>(kinds.SEAL, asked)).content).to.equal(null);
   });
 
-  it('R6.2-2: cannot recover a destroyed key from its folder or from a backup without keys', () => {
-    const { first, gateway, keyId, wrapFor } = stage();
+  it('R6.2-2: cannot recover a destroyed key from its folder or from a backup without keys', async () => {
+    const { first, gateway, keyId, wrapFor } = await stage();
     const home = join(folder, 'first');
-    const { keyId: kept } = first.ask<kinds.Keyed>(kinds.NEW_KEY, { pod: OTHER });
+    const { keyId: kept } = await first.ask<kinds.Keyed>(kinds.NEW_KEY, { pod: OTHER });
     const plain = gateway.contents.put(Buffer.from('Dear diary'))!;
-    const asked = { pod: POD, keyId, wrapped: wrapFor(first, gateway), content: plain, bound: BOUND };
-    const sealed = gateway.ask<kinds.Sealed>(kinds.SEAL, asked).content!;
+    const asked = { pod: POD, keyId, wrapped: await wrapFor(first, gateway), content: plain, bound: BOUND };
+    const sealed = (await gateway.ask<kinds.Sealed>(kinds.SEAL, asked)).content!;
     writeFileSync(join(home, 'sealed'), gateway.contents.get(sealed)!);
     const file = readdirSync(join(home, 'keys')).find((name) => name.startsWith(POD))!;
     const key = readFileSync(join(home, 'keys', file));
     const backup = join(folder, 'backup');
     cpSync(home, backup, { recursive: true, filter: (source) => !source.endsWith('/keys') });
-    expect(first.ask(kinds.DESTROY_KEYS, { pod: POD })).to.deep.equal({ pod: POD, isDone: true });
-    const { agreement } = gateway;
-    expect(first.ask<kinds.Wrapped>(kinds.WRAP, { pod: POD, keyId, agreement }).wrapped).to.equal(null);
+    expect(await first.ask(kinds.DESTROY_KEYS, { pod: POD })).to.deep.equal({ pod: POD, isDone: true });
+    const agreement = await gateway.agree();
+    expect((await first.ask<kinds.Wrapped>(kinds.WRAP, { pod: POD, keyId, agreement })).wrapped).to.equal(
+      null,
+    );
     for (const where of [home, backup]) {
       const later = new Asked(where);
-      expect(later.listed).to.deep.equal(where === home ? [kept] : []);
-      expect(later.ask<kinds.Wrapped>(kinds.WRAP, { pod: POD, keyId, agreement }).wrapped).to.equal(null);
+      expect(await later.list()).to.deep.equal(where === home ? [kept] : []);
+      expect((await later.ask<kinds.Wrapped>(kinds.WRAP, { pod: POD, keyId, agreement })).wrapped).to.equal(
+        null,
+      );
       for (const name of readdirSync(where, { recursive: true }) as string[]) {
         const path = join(where, name);
         if (statSync(path).isFile()) expect(readFileSync(path).includes(key), name).to.equal(false);
       }
     }
     // Destroying keys is idempotent.
-    expect(first.ask(kinds.DESTROY_KEYS, { pod: POD })).to.deep.equal({ pod: POD, isDone: true });
+    expect(await first.ask(kinds.DESTROY_KEYS, { pod: POD })).to.deep.equal({ pod: POD, isDone: true });
   });
 
-  it('R6.1-9: rewrites a damaged or missing key file from memory, and reports a key that it lacks', () => {
-    const { first, keyId } = stage();
+  it('R6.2-2: destroys a key that was still being written', async () => {
+    const asked = new Asked(folder);
+    await Promise.all([asked.ask(kinds.NEW_KEY, { pod: POD }), asked.ask(kinds.DESTROY_KEYS, { pod: POD })]);
+    expect([await asked.list(), readdirSync(join(folder, 'keys'))]).to.deep.equal([[], []]);
+  });
+
+  it('R6.1-9: rewrites a damaged or missing key file from memory, and reports a key that it lacks', async () => {
+    const { first, keyId } = await stage();
     const path = join(folder, 'first', 'keys', readdirSync(join(folder, 'first', 'keys'))[0]);
     const key = readFileSync(path);
     for (const damage of [() => writeFileSync(path, Buffer.alloc(40)), () => rmSync(path)]) {
       damage();
-      const verified = first.ask(kinds.VERIFY_KEYS, { pod: POD, keys: [keyId, keyId + 1] });
+      const verified = await first.ask(kinds.VERIFY_KEYS, { pod: POD, keys: [keyId, keyId + 1] });
       expect(verified).to.deep.equal({ pod: POD, keys: [keyId + 1] });
       expect(readFileSync(path)).to.deep.equal(key);
     }
   });
 
-  it('encrypts and decrypts while the buffers are full, so that no key is taken for a wrong one', () => {
-    const { first, gateway, keyId } = stage();
+  it('encrypts and decrypts while the buffers are full, so that no key is taken for a wrong one', async () => {
+    const { first, gateway, keyId } = await stage();
     const content = gateway.contents.putPrivate(Buffer.alloc(1_000))!;
     for (const put of ['put', 'putPod'] as const)
       for (let size = 4 * 2 ** 20, n = 0; size > 128; n++)
         if (gateway.contents[put](Buffer.alloc(size, `${n} `)) === null) size /= 2;
-    const { agreement } = gateway;
-    const { wrapped } = first.ask<kinds.Wrapped>(kinds.WRAP, { pod: POD, keyId, agreement });
+    const agreement = await gateway.agree();
+    const { wrapped } = await first.ask<kinds.Wrapped>(kinds.WRAP, { pod: POD, keyId, agreement });
     expect(gateway.contents.pods.offer('relayed', wrapped!, first.contents.get(wrapped!)!)).to.equal(true);
     const asked = { pod: POD, keyId, wrapped, content, bound: BOUND };
-    const sealed = gateway.ask<kinds.Sealed>(kinds.SEAL, asked).content;
-    expect(gateway.ask(kinds.OPEN, { ...asked, content: sealed })).to.deep.equal({ content });
+    const sealed = (await gateway.ask<kinds.Sealed>(kinds.SEAL, asked)).content;
+    expect(await gateway.ask(kinds.OPEN, { ...asked, content: sealed })).to.deep.equal({ content });
   });
 
-  it('lists its keys in pages, also after a change', () => {
+  it('lists its keys in pages, also after a change', async () => {
     const asked = new Asked(folder);
-    const create = (i: number): number =>
-      asked.ask<kinds.Keyed>(kinds.NEW_KEY, { pod: hashBytes(`${i}`) }).keyId;
-    const ids = Array.from({ length: kinds.MAX_KEYS_PAGE + 1 }, (_, i) => create(i));
-    expect(asked.listed).to.have.length(kinds.MAX_KEYS_PAGE);
-    asked.ask(kinds.DESTROY_KEYS, { pod: hashBytes('0') });
-    const held = [...ids.slice(1), create(-1)].sort((left, right) => left - right);
-    const first = asked.ask<kinds.KeysListed>(kinds.LIST_KEYS, { after: 0 });
-    const second = asked.ask<kinds.KeysListed>(kinds.LIST_KEYS, { after: first.next });
+    const create = async (i: number): Promise<number> =>
+      (await asked.ask<kinds.Keyed>(kinds.NEW_KEY, { pod: hashBytes(`${i}`) })).keyId;
+    const ids = await Promise.all(Array.from({ length: kinds.MAX_KEYS_PAGE + 1 }, (_, i) => create(i)));
+    expect(await asked.list()).to.have.length(kinds.MAX_KEYS_PAGE);
+    await asked.ask(kinds.DESTROY_KEYS, { pod: hashBytes('0') });
+    const held = [...ids.slice(1), await create(-1)].sort((left, right) => left - right);
+    const first = await asked.ask<kinds.KeysListed>(kinds.LIST_KEYS, { after: 0 });
+    const second = await asked.ask<kinds.KeysListed>(kinds.LIST_KEYS, { after: first.next });
     expect([[...first.keys, ...second.keys].map(({ keyId }) => keyId), second.next]).to.deep.equal([held, 0]);
   });
 
-  it('leaves no partial key if the node is killed while writing or destroying it', () => {
+  it('leaves no partial key if the node is killed while writing or destroying it', async () => {
     const home = join(folder, 'keys');
     const script = fileURLToPath(new URL('./killed-keys.ts', import.meta.url));
     const die = (at: string) =>
       spawnSync(process.execPath, ['--import', 'tsx/esm', script, home, POD, at], { encoding: 'utf8' });
-    const before = new KeyFiles(home).add(OTHER, createKey());
+    const before = await new KeyFiles(home).add(OTHER, createKey());
     for (const at of ['renameSync', 'unlinkSync']) {
       const { signal, stderr } = die(at);
       expect(signal, stderr).to.equal('SIGKILL');
@@ -236,9 +250,9 @@ describe('the KEYS device of a live node', () => {
     }
   });
 
-  it('keeps a damaged key file unused until its pod is deleted', () => {
+  it('keeps a damaged key file unused until its pod is deleted', async () => {
     const home = join(folder, 'keys');
-    new KeyFiles(home).add(POD, createKey());
+    await new KeyFiles(home).add(POD, createKey());
     const path = join(home, readdirSync(home)[0]);
     const damaged = readFileSync(path);
     damaged[0] ^= 1;
@@ -246,7 +260,7 @@ describe('the KEYS device of a live node', () => {
     const files = new KeyFiles(home);
     expect(files.held.size).to.equal(0);
     expect(readFileSync(path)).to.deep.equal(damaged);
-    files.destroy(POD);
+    await files.destroy(POD);
     expect(readdirSync(home)).to.deep.equal([]);
   });
 });

@@ -13,8 +13,10 @@ const kill = (): never => {
 Object.assign(fs, { [call]: kill });
 syncBuiltinESMExports();
 
-const { KeyFiles } = await import('../../../live/devices/key-files.ts');
-const { createKey } = await import('../../../live/devices/encryption.ts');
-const files = new KeyFiles(folder);
-files.add(pod, createKey());
-files.destroy(pod);
+// A node runs these functions on its disk thread, whose file system calls this program could not replace.
+const { eraseKeyFiles, keyFileName, storeKeyFile } = await import('../../../live/devices/key-files.ts');
+const { createKey, idOfKey } = await import('../../../live/devices/encryption.ts');
+const key = createKey();
+const file = keyFileName(pod, idOfKey(key));
+storeKeyFile(folder, file, key);
+eraseKeyFiles(folder, [file]);

@@ -59,7 +59,7 @@ describe("pods on a live node's disk", () => {
 
   it("R6.1-9: verifies a model's chunk, which belongs to no pod", async () => {
     await restart();
-    disk.contents.files!.adopt(diary, DIARY);
+    await disk.contents.files!.adopt(diary, DIARY);
     expect(await isIntact('', diary)).to.equal(true);
     writeFileSync(join(folder, 'contents', diary.hash), 'X', { flag: 'r+' });
     expect(await isIntact('', diary)).to.equal(false);
@@ -132,7 +132,9 @@ describe("pods on a live node's disk", () => {
   it('loads pods with many chunks in pages that fit in an envelope', async () => {
     const chunks = Array.from({ length: 257 }, (_, i) => refOf(Buffer.from(`${i}`)));
     const pods = Array.from({ length: 8 }, (_, i) => hashBytes(`${i}`));
-    new RecordLog(join(folder, 'records.log'), POD_IDS).append(pods.map((pod) => replicaOf(pod, chunks, 15)));
+    await new RecordLog(join(folder, 'records.log'), POD_IDS).append(
+      pods.map((pod) => replicaOf(pod, chunks, 15)),
+    );
     const keys: string[] = [];
     for (let page = await restart(); ; page = await disk.ask<Loaded>(LOAD, { after: page.next })) {
       expect(new Encoder(POD_IDS).document(loadedBody, page).length).to.be.lessThan(
@@ -155,7 +157,7 @@ describe("pods on a live node's disk", () => {
     it(`gives the pods of format 4 their own files${isInterrupted ? ', after an interrupted start' : ''}`, async () => {
       const path = join(folder, 'records.log');
       const writes = [replicaOf(POD, [diary]), replicaOf(OTHER, [diary]), replicaOf(THIRD, [letter])];
-      new RecordLog(path, POD_IDS).append(writes);
+      await new RecordLog(path, POD_IDS).append(writes);
       writeFileSync(path, 'watershed records 4', { flag: 'r+' });
       mkdirSync(join(folder, 'contents'));
       for (const bytes of [DIARY, LETTER]) writeFileSync(join(folder, 'contents', hashBytes(bytes)), bytes);

@@ -8,8 +8,9 @@ import { chunkPathOf } from '../../../live/devices/chunk-files.ts';
 import { ROOT } from '../../support/repository.ts';
 import { makeFolder, removeFolder } from '../support/pilot.ts';
 
+/** The disk thread inherits NODE_OPTIONS, but not the options of the command line. */
+const PRELOAD = '--import tsx/esm --import ./bench/crashes/preload.ts';
 const PROGRAM = `
-  await import('./bench/crashes/preload.ts');
   const { ChunkFiles } = await import('./live/devices/chunk-files.ts');
   const files = new ChunkFiles(process.argv[1]);
   await files.write('pod', { hash: 'early' }, Buffer.from('synced'));
@@ -28,9 +29,9 @@ describe('chunk files after a power cut', function () {
     const folder = join(root, 'node');
     const store = join(root, 'synced');
     mkdirSync(folder);
-    execFileSync(process.execPath, ['--import', 'tsx/esm', '--input-type=module', '-e', PROGRAM, folder], {
+    execFileSync(process.execPath, ['--input-type=module', '-e', PROGRAM, folder], {
       cwd: ROOT,
-      env: { ...process.env, CRASHES_STORE: store },
+      env: { ...process.env, CRASHES_STORE: store, NODE_OPTIONS: PRELOAD },
     });
     new SyncedState(store).cutPower(folder, null);
     expect(readFileSync(join(folder, chunkPathOf('pod', 'early')), 'utf8')).to.equal('synced');

@@ -37,12 +37,12 @@ describe('the reserve for a full disk', () => {
     expect(statSync(path()).ino).to.equal(ino);
   });
 
-  it('keeps its size after a check for free space', () => {
+  it('keeps its size after a check for free space', async () => {
     keepReserve(folder);
     const { size } = statSync(path());
     const room = new DiskSpace(folder);
     room.doubt();
-    room.look();
+    await room.look();
     expect([room.isFull, statSync(path()).size]).to.deep.equal([false, size]);
   });
 });

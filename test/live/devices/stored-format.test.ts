@@ -64,7 +64,7 @@ describe('the stored format of a live node', () => {
       [1, 10, 0],
       [2, 44, 30],
     ] as const)
-      it(`format ${format} is read completely, and upgraded without changing a record`, () => {
+      it(`format ${format} is read completely, and upgraded without changing a record`, async () => {
         writeFileSync(path, sample(format));
         const usage = new Map<string, DiskWrite>();
         const log = new RecordLog(path, ids, { onUsage: (one) => usage.set(one.key, one) });
@@ -80,16 +80,16 @@ describe('the stored format of a live node', () => {
           const { disk } = FEATURES.find(({ name }) => name === feature)!;
           expect(readDocument(ids, disk!, document), `a document of ${feature}`).not.to.equal(null);
         }
-        log.append(write('new'));
+        await log.append(write('new'));
         const upgraded = sample(format).replace('watershed records 1\n', 'watershed records 8\n');
         expect(read().slice(0, upgraded.length)).to.equal(upgraded);
         expect(new RecordLog(path, ids).records).to.deep.equal(log.records);
         expect(listDamagedLogs(folder)).to.deep.equal([]);
       });
 
-    it('opens a log of format 6, and detects that it has lost an acknowledged line', () => {
+    it('opens a log of format 6, and detects that it has lost an acknowledged line', async () => {
       const log = new RecordLog(path, ids);
-      for (const key of ['a', 'b']) log.append(write(key));
+      for (const key of ['a', 'b']) await log.append(write(key));
       const older = read().replace(/\d+/, '6');
       writeFileSync(path, older);
       const opened = new RecordLog(path, ids);
@@ -132,8 +132,8 @@ describe('the stored format of a live node', () => {
         expect(snapshot()).to.deep.equal(before);
       });
 
-    it('is recognised by an intact line that does not decode, which is not damage', () => {
-      new RecordLog(path, ids).append(write('a'));
+    it('is recognised by an intact line that does not decode, which is not damage', async () => {
+      await new RecordLog(path, ids).append(write('a'));
       const payload = Buffer.from([1, 1, 97, 9, 9, 9]).toString('base64');
       appendFileSync(path, `${hashBytes(payload).slice(0, 16)} ${payload}\n`);
       const before = snapshot();
@@ -155,26 +155,26 @@ describe('the stored format of a live node', () => {
       'line ends converted to CRLF': (text: string) => text.replaceAll('\n', '\r\n'),
     };
     for (const [name, damage] of Object.entries(damages))
-      it(`preserves the log byte for byte, and the contents that it may name: ${name}`, () => {
+      it(`preserves the log byte for byte, and the contents that it may name: ${name}`, async () => {
         const log = new RecordLog(path, ids);
-        for (const key of ['a', 'b', 'c']) log.append(write(key));
+        for (const key of ['a', 'b', 'c']) await log.append(write(key));
         const damaged = damage(read());
         writeFileSync(path, damaged, 'latin1');
         const content = join(folder, 'contents', hashBytes('only copy'));
         mkdirSync(join(folder, 'contents'));
         writeFileSync(content, 'only copy');
         for (let boot = 0; boot < 3; boot++) {
-          void openDisk();
-          new RecordLog(path, ids).append(write('d'));
+          await openDisk();
+          await new RecordLog(path, ids).append(write('d'));
         }
         expect(listDamagedLogs(folder).map((file) => read(file))).to.deep.equal([damaged]);
         expect(new RecordLog(path, ids).isDamaged).to.equal(false);
         expect(existsSync(content)).to.equal(true);
         rmSync(listDamagedLogs(folder)[0]!);
-        void openDisk();
+        await openDisk();
         expect(existsSync(content), 'while the loss is unaccounted for').to.equal(true);
-        salvageFolder(folder);
-        void openDisk();
+        await salvageFolder(folder);
+        await openDisk();
         expect(existsSync(content), 'after the operator has deleted the damaged log').to.equal(false);
       });
 
@@ -190,35 +190,35 @@ describe('the stored format of a live node', () => {
           writeFileSync(join(folder, 'contents', content.hash), pod);
           const dot = { host: owner, epoch: 1, n: 1 };
           const versions = [{ content, dot, context: [], writer: owner, writerBoot: 1, n: 1, wallUs: 1 }];
-          log.append([
+          await log.append([
             { key: podKey(pod), record: recordOf({ pod: { pod, copy: { ...EMPTY_COPY, versions } } }) },
           ]);
         }
-        log.append(write('a'));
-        log.append(write('b'));
+        await log.append(write('a'));
+        await log.append(write('b'));
         writeFileSync(path, garble(2)(garble(1)(read())), 'latin1');
         const deletion = { owner, number: 1, signature: '' };
         const podMetadata = { pod: deleted, policy: null, deletion, consentLog: EMPTY_CONSENT_LOG };
         const writes = [{ key: metadataKey(deleted), record: recordOf({ podMetadata }) }];
         if (when === 'while it runs') await openDisk(STORE, { writes });
         else {
-          new RecordLog(path, ids).append(writes);
-          void openDisk();
+          await new RecordLog(path, ids).append(writes);
+          await openDisk();
         }
         expect(readdirSync(join(folder, 'contents'))).to.deep.equal([hashBytes(other)]);
       });
 
-    it('leaves the log alone if the copy cannot be written', () => {
+    it('leaves the log alone if the copy cannot be written', async () => {
       writeFileSync(path, 'garbage\n');
       mkdirSync(`${path}.damaged-${hashBytes('garbage\n').slice(0, 8)}`);
-      expect(() => new RecordLog(path, ids).append(write('a'))).to.throw(/rename/);
+      expect(await new RecordLog(path, ids).append(write('a')).catch(String)).to.match(/rename/);
       expect(read()).to.equal('garbage\n');
     });
 
-    it('does not treat a last line truncated by a crash as damage', () => {
-      new RecordLog(path, ids).append(write('a'));
+    it('does not treat a last line truncated by a crash as damage', async () => {
+      await new RecordLog(path, ids).append(write('a'));
       appendFileSync(path, '0123');
-      new RecordLog(path, ids).append(write('b'));
+      await new RecordLog(path, ids).append(write('b'));
       expect(listDamagedLogs(folder)).to.deep.equal([]);
     });
 
@@ -228,7 +228,7 @@ describe('the stored format of a live node', () => {
       writeFileSync(join(own, 'records.log'), 'garbage\n');
       const refusal = await startFederation(pilot, { folder }).then((started) => started.stop(), String);
       expect(refusal).to.include(`watershed node salvage ${own}`);
-      salvageFolder(own);
+      await salvageFolder(own);
       const federation = await startFederation(pilot, { folder });
       await federation.stop();
       const watch = new ClusterWatch();

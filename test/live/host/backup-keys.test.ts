@@ -45,32 +45,32 @@ describe("a node's key file", function () {
     return output;
   }
 
-  function addPod(pod: string): void {
-    const keyId = new KeyFiles(at('node', 'keys')).add(pod, createKey());
+  async function addPod(pod: string): Promise<void> {
+    const keyId = await new KeyFiles(at('node', 'keys')).add(pod, createKey());
     const data = `data of ${pod}`;
     writeFileSync(blobOf(pod), data);
     const content = { hash: hashBytes(data), sizeBytes: data.length, keyId };
     const dot = { host: self, epoch: 1, n: 1 };
     const version = { content, dot, context: [], writer: self, writerBoot: 1, n: 1, wallUs: 1 };
-    store(podKey(pod), { pod: { pod, copy: { ...EMPTY_COPY, versions: [version] } } });
+    await store(podKey(pod), { pod: { pod, copy: { ...EMPTY_COPY, versions: [version] } } });
   }
 
-  function deletePod(pod: string): void {
+  async function deletePod(pod: string): Promise<void> {
     const deletion = { owner: self, number: 1, signature: 'signed' };
-    store(metadataKey(pod), {
+    await store(metadataKey(pod), {
       podMetadata: { pod, policy: null, deletion, consentLog: EMPTY_CONSENT_LOG as never },
     });
-    new KeyFiles(at('node', 'keys')).destroy(pod);
-    store(podKey(pod), null);
+    await new KeyFiles(at('node', 'keys')).destroy(pod);
+    await store(podKey(pod), null);
   }
 
-  beforeEach(() => {
+  beforeEach(async () => {
     folder = makeFolder();
     writeFileSync(at('secret'), `\ufeff${PASSPHRASE}\r\n`);
     openIdentity(at('node'));
     mkdirSync(at('node', 'contents'));
-    knowHosts(self);
-    [DIARY, PHOTO].forEach(addPod);
+    await knowHosts(self);
+    for (const pod of [DIARY, PHOTO]) await addPod(pod);
   });
   afterEach(() => removeFolder(folder));
 
@@ -81,7 +81,7 @@ describe("a node's key file", function () {
     expect(statSync(at('node.keys')).mode & 0o777).to.equal(0o600);
     for (const { key } of readKeys(at('node')))
       expect(readFileSync(at('node.keys')).includes(key)).to.equal(false);
-    deletePod(DIARY);
+    await deletePod(DIARY);
     await must(`backup ~/node ~/tuesday ${KEYS}`);
     expect(await savedPods()).to.deep.equal([PHOTO]);
     expect(await must(`restore ~/monday ~/restored ${KEYS}`)).to.match(
@@ -98,7 +98,7 @@ describe("a node's key file", function () {
 
   it('keeps the keys that a node has lost, and never takes back a deleted key', async () => {
     cpSync(at('node'), at('stale'), { recursive: true });
-    deletePod(DIARY);
+    await deletePod(DIARY);
     await must(`backup ~/node ~/first ${KEYS}`);
     for (const name of ['keys', 'contents', 'records.log', 'records.log.here', 'records.length'])
       rmSync(at('node', name), { recursive: true });
@@ -113,7 +113,7 @@ describe("a node's key file", function () {
     const before = readFileSync(at('node.keys'));
     openIdentity(at('other'));
     writeFileSync(at('wrong'), 'not the right passphrase');
-    deletePod(DIARY);
+    await deletePod(DIARY);
     cpSync(at('node'), at('broken'), { recursive: true });
     symlinkSync(at('nowhere'), at('broken', 'node.yaml'));
     const files = readdirSync(folder);
@@ -158,7 +158,7 @@ describe("a node's key file", function () {
       openIdentity(at('other'));
       await must('backup ~/node ~/backups/monday');
       await must('backup ~/other ~/backups/other');
-      deletePod(DIARY);
+      await deletePod(DIARY);
       await must('backup ~/node ~/backups/tuesday');
       expect(statSync(at('backups', nameFor('node'))).mode & 0o777).to.equal(0o600);
       const names = ['monday', 'tuesday', 'other', nameFor('node'), nameFor('other')];
@@ -225,7 +225,7 @@ describe("a node's key file", function () {
     await must(`backup ~/node ~/first ${KEYS}`);
     cpSync(at('node.keys'), at('old.keys'));
     const letter = hashBytes('letter');
-    addPod(letter);
+    await addPod(letter);
     writeFileSync(blobOf(PHOTO), readFileSync(blobOf(PHOTO)).fill('x', 0, 1));
     const damaged = new RegExp(`missing or damaged.* pod ${PHOTO.slice(0, 12)}`);
     const backup = await run(`backup ~/node ~/second ${KEYS}`);
@@ -246,15 +246,15 @@ describe("a node's key file", function () {
     const restoredChunks = () =>
       ['first', 'second', 'last', 'staged'].filter((text) => existsSync(pathOf('restored', text)));
 
-    beforeEach(() => {
+    beforeEach(async () => {
       const [first, second, content, staged] = ['first', 'second', 'last', 'staged'].map((text) => {
         writeFileSync(pathOf('node', text), text);
         return { hash: hashBytes(text), sizeBytes: text.length, keyId: 0 };
       });
       const ids = { dot: { host: self, epoch: 1, n: 1 }, writer: self, writerBoot: 1, n: 1 };
       const version = { content, chunks: [first, second], context: [], wallUs: 1, ...ids };
-      store(podKey(film), { pod: { pod: film, copy: { ...EMPTY_COPY, versions: [version] } } });
-      store(stagedKey(film), { podStaged: { pod: film, chunks: [staged], damaged: [] } });
+      await store(podKey(film), { pod: { pod: film, copy: { ...EMPTY_COPY, versions: [version] } } });
+      await store(stagedKey(film), { podStaged: { pod: film, chunks: [staged], damaged: [] } });
     });
 
     it('restores the chunks of the version only', async () => {
@@ -298,7 +298,7 @@ describe("a node's key file", function () {
   });
 
   it('does not vouch for the pods that a host stores without their keys, and takes a key once the host has it', async () => {
-    knowHosts(self, ids.peerOf(hashBytes('another host')));
+    await knowHosts(self, ids.peerOf(hashBytes('another host')));
     renameSync(at('node', 'keys'), at('withheld'));
     for (const line of ['backup ~/node ~/first', 'verify-backup ~/first']) {
       const { code, output } = await run(`${line} ${KEYS}`);

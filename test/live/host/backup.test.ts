@@ -9,6 +9,7 @@ import { recordOf } from '../../../core/schema/disk-records.ts';
 import { RecordLog } from '../../../live/devices/record-log.ts';
 import { encrypt } from '../../../live/host/backup-format.ts';
 import { samplePath, VERSIONS } from '../../compat/samples.ts';
+import { diskThreadDone } from '../support/disk-thread.ts';
 import { makeFolder, removeFolder } from '../support/pilot.ts';
 import { runCommandLine } from '../support/terminal.ts';
 import { ReplayGuard } from '../../../live/http/access/replay-guard.ts';
@@ -31,7 +32,7 @@ describe('node backup and node restore', function () {
     for (const name of ['keys/data-key', 'journal-1.jsonl', 'lock']) writeFileSync(at('node', name), 'x');
     writeFileSync(at('node', 'cluster.json'), '');
     const record = recordOf({ affiliation: { certificate: null, hasLeft: true } });
-    new RecordLog(at('node', 'records.log'), new LiveIds([])).append([{ key: 'affiliation', record }]);
+    await new RecordLog(at('node', 'records.log'), new LiveIds([])).append([{ key: 'affiliation', record }]);
     writeFileSync(at('secret'), `${PASSPHRASE}\n`);
     const { code, output } = await runCommandLine(
       'node backup ~/node ~/backup --passphrase-file ~/secret',
@@ -66,10 +67,12 @@ describe('node backup and node restore', function () {
     const take = (name: string) =>
       new ReplayGuard(at(name)).take(hashBytes('request'), Date.now() + 600_000, Date.now());
     expect(take('empty')).to.equal('new');
+    await diskThreadDone();
     await runCommandLine('node backup ~/empty ~/small --passphrase-file ~/secret', folder);
     expect(statSync(at('small')).size).to.be.below(10_000);
     expect((await restore('small')).code).to.equal(0);
     expect([take('restored'), take('restored')]).to.deep.equal(['heard', 'heard']);
+    await diskThreadDone();
   });
 
   for (const commit of ['aedcc328', 'b23ea472'] as const)

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { expect } from 'chai';
 import { clientFetch } from '../../../live/base/http-client.ts';
 import { readIdentity } from '../../../live/base/identity.ts';
-import { findLosses } from '../../../live/devices/loss.ts';
+import { findLosses } from '../../../live/devices/folder-inspection.ts';
 import { callAdmin } from '../../../live/folder/admin-socket.ts';
 import { admit, cli, eventually, Hosts, must, type Cluster, type Host } from '../hosts.ts';
 import { resubmitAt } from '../support/reopen.ts';

@@ -63,12 +63,12 @@ describe('the recording of a live dashboard', () => {
   function start(startedWallMs: number, limits = LIMITS) {
     const source = new MemoryFrameSource({ ...HEADER, startedWallMs });
     const writer = new SessionWriter(source, folder, (error) => errors.push(error), limits);
-    const run = (seconds: number): void => {
+    const run = async (seconds: number): Promise<void> => {
       for (let i = 0; i < seconds; i++) {
         const second = source.frames.length + 1;
         source.pushFrame(frameAt(second));
         source.pushTrace(traceAt(second));
-        if (second % 10 === 0) writer.flush();
+        if (second % 10 === 0) await writer.flush();
       }
     };
     return { source, writer, run };
@@ -80,10 +80,10 @@ describe('the recording of a live dashboard', () => {
   it('stays within its limit, and keeps all totals and the newest requests', async () => {
     const { writer, run } = start(0);
     for (let i = 0; i < 100; i++) {
-      run(10);
+      await run(10);
       for (const path of files()) expect(statSync(path).size, path).to.be.at.most(LIMITS.fileBytes);
     }
-    writer.close();
+    await writer.close();
     const view = await openRun(folder);
     expect(view.frameCount).to.be.within(10, 200);
     for await (const all of view.frames({ fromUs: 0, untilUs: Infinity, every: Infinity }))
@@ -97,8 +97,8 @@ describe('the recording of a live dashboard', () => {
   it('deletes the oldest sessions, opens the newest, and opens an earlier one by name', async () => {
     for (let day = 0; day < 8; day++) {
       const { writer, run } = start(day * 86_400_000);
-      run(50);
-      writer.close();
+      await run(50);
+      await writer.close();
     }
     const sessions = listSessions(folder);
     expect(sessions.length).to.be.within(2, 4);
@@ -106,12 +106,12 @@ describe('the recording of a live dashboard', () => {
     expect((await openRun(sessions.at(-2)!)).header.startedWallMs).to.equal(6 * 86_400_000);
   });
 
-  it('stores no identifier of a user or a pod', () => {
+  it('stores no identifier of a user or a pod', async () => {
     const { source, writer, run } = start(0);
     const comments = [{ atUs: 0, operator: 'operator 1', text: `about ${SECRET.slice(0, 8)}` }];
     source.decisions = { rules: [], proposals: [{ title: `Refund ${SECRET}`, comments } as never] };
-    run(3);
-    writer.close();
+    await run(3);
+    await writer.close();
     const stored = files()
       .map((path) => readFileSync(path, 'utf8'))
       .join();
@@ -119,25 +119,25 @@ describe('the recording of a live dashboard', () => {
     expect(stored).not.to.include(SECRET.slice(0, 8)).and.not.to.include(HEADER.pods![0]!.name);
   });
 
-  it('writes nothing to a nearly full disk, and reports that once', () => {
+  it('writes nothing to a nearly full disk, and reports that once', async () => {
     const { writer, run } = start(0, { ...LIMITS, minFreeBytes: Infinity });
-    run(30);
-    writer.close();
+    await run(30);
+    await writer.close();
     expect(readdirSync(folder)).to.deep.equal([]);
     expect(errors).to.have.length(1);
   });
 
   it('continues after a failed write', async () => {
     const { writer, run } = start(0);
-    run(10);
+    await run(10);
     const path = join(listSessions(folder)[0]!, 'frames.jsonl');
     renameSync(path, `${path}.aside`);
     mkdirSync(path);
-    run(10);
+    await run(10);
     rmdirSync(path);
     renameSync(`${path}.aside`, path);
-    run(10);
-    writer.close();
+    await run(10);
+    await writer.close();
     expect(errors).to.have.length(1);
     expect((await openRun(folder)).frameCount).to.equal(20);
   });

@@ -3,7 +3,7 @@ import { expect } from 'chai';
 import type { BodyOf } from '../../../core/kernel/payload.ts';
 import type { Ref } from '../../../core/kernel/shape.ts';
 import { recordOf, type DiskWrite } from '../../../core/schema/disk-records.ts';
-import { STORE, type STORED } from '../../../core/schema/kinds.ts';
+import { LOAD, STORE, type STORED } from '../../../core/schema/kinds.ts';
 import { EMPTY_COPY, podKey } from '../../../core/schema/pod-records.ts';
 import { ephemeralIdentity, hashBytes, LiveIds } from '../../../live/base/identity.ts';
 import { Contents } from '../../../live/devices/contents.ts';
@@ -37,6 +37,8 @@ export class PodDisk {
   readonly disk: Disk;
   /** The damage that the disk has reported unasked, as pairs of pod and hash. */
   readonly damage: [string, string][] = [];
+  /** The core loads its records before it stores any. */
+  private loaded: Promise<unknown> | null = null;
 
   constructor(folder: string) {
     this.contents.pods.findNeeded = () => new Set();
@@ -52,6 +54,7 @@ export class PodDisk {
 
   /** Stores the writes while `blobs` are in memory, and returns the disk's condition once they are dropped again. */
   async store(blobs: readonly Uint8Array[], ...writes: DiskWrite[]): Promise<number> {
+    await (this.loaded ??= this.ask(LOAD, { after: '' }));
     for (const bytes of blobs) this.contents.putPod(bytes);
     const { condition } = await this.ask<BodyOf<typeof STORED>>(STORE, { writes });
     await new Promise(setImmediate);
