@@ -111,5 +111,9 @@ export function arrearsOf(
     micros += one.micros;
     sinceUs = micros > tolerated ? (sinceUs ?? one.endUs) : null;
   }
-  return sinceUs === null ? null : { micros, limitedWallUs: sinceUs + debtDueUs + debtNoticeUs };
+  if (sinceUs === null) return null;
+  return {
+    micros: Math.min(micros, Number.MAX_SAFE_INTEGER),
+    limitedWallUs: sinceUs + debtDueUs + debtNoticeUs,
+  };
 }

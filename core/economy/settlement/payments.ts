@@ -24,7 +24,11 @@ const identityShape = record({
 export function keyOfRemittance(pure: Pure, remittance: Remittance): string {
   const { payment, micros, reference } = remittance;
   if (!payment) return keyOfTotal(remittance);
-  return hashDocument(pure, identityShape, { ...payment, micros, reference: reference.normalize('NFC') });
+  return hashDocument(pure, identityShape, {
+    ...payment,
+    micros,
+    reference: reference.normalize('NFC'),
+  }).slice(0, 32);
 }
 
 /** Returns the terms that an operator signs to confirm a payment. */

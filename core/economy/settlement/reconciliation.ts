@@ -114,7 +114,7 @@ export function onPage(step: SettlementStep, held: AccountState, page: Settlemen
     return;
   }
   held.reading = null;
-  if (number === 0) offer(step, held, reading.items.flat(), reading);
+  if (number === 0) offer(step, held, takeCountable(reading.items.flat()), reading);
   else if (page.statement !== null && isOf(page.statement, held.account))
     verifyStatement(step, held, page.statement, reading);
 }
@@ -122,6 +122,16 @@ export function onPage(step: SettlementStep, held: AccountState, page: Settlemen
 /** Returns true if this side has the debtor's unsettled entry for an item. */
 function hasEntry(held: AccountState, item: StatementItem, untilWallUs: number): boolean {
   return periodUntil(held, untilWallUs).signedByKey.get(keyOfItem(item))?.micros === item.micros;
+}
+
+/** Skips the items that would make the total inexact. A partner can sign debts of any size. */
+function takeCountable(items: readonly StatementItem[]): StatementItem[] {
+  let total = 0;
+  return items.filter(({ micros }) => {
+    if (!Number.isSafeInteger(total + micros)) return false;
+    total += micros;
+    return true;
+  });
 }
 
 /** Builds and signs a statement of the entries that both bridges have. Even an empty one closes the period. */

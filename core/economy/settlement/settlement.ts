@@ -10,7 +10,7 @@ import type { Envelope } from '../../kernel/envelope.ts';
 import { NEVER_US, SECOND_US } from '../../kernel/time.ts';
 import type { Feature } from '../../feature/feature.ts';
 import { countRefusal, REFUSAL_MISPLACED, REFUSAL_UNPEERED } from '../../base/refusals.ts';
-import { peeredKeys, type Agreements } from '../../peering/agreements.ts';
+import { peeredKeys, type Agreement, type Agreements } from '../../peering/agreements.ts';
 import type { ExportError } from '../../requests/node.ts';
 import { CONTROL, REPLICATION } from '../../schema/message-classes.ts';
 import { REJECTED_DEBT, REJECTED_UNSETTLED } from '../../schema/outcomes.ts';
@@ -19,7 +19,7 @@ import { genesisHash } from '../../trust/genesis.ts';
 import { because } from '../../wording/reason.ts';
 import { remittanceShape, type Account, type Remittance } from '../ledger/settlement-documents.ts';
 import { onArrearsNotice, updateArrears } from './arrears.ts';
-import { onBatchWritten, putBatch } from './batches.ts';
+import { dropFinishedBatches, onBatchWritten, putBatch } from './batches.ts';
 import {
   acknowledgeBatch,
   batchCopyShape,
@@ -93,21 +93,38 @@ const ROUND_US = 20 * SECOND_US;
 
 /** Returns the account that a message concerns. If the sender is not entitled, counts a refusal and returns null. */
 function findAccountState(step: SettlementStep, account: Account, { from }: Envelope): AccountState | null {
-  const { node, state } = step;
-  const { left, right, currency } = account;
+  const { node } = step;
+  const { left, right } = account;
   const { own, held } = node.bridge?.agreements ?? { own: '', held: new Map() as Agreements['held'] };
   const agreement = held.get(left === own ? right : left);
-  if (![left, right].includes(own) || agreement === undefined) countRefusal(node, REFUSAL_MISPLACED);
+  if (![left, right].includes(own) || left > right || agreement === undefined)
+    countRefusal(node, REFUSAL_MISPLACED);
   else if (!isParty(step, account, from)) countRefusal(node, REFUSAL_UNPEERED);
-  else if (
-    state?.accounts.has(keyOf(account)) === true ||
-    agreement.peering.price?.currency === currency ||
-    isOwnBridge(step, from)
-  )
+  else if (isOwnBridge(step, from) || mayPartnerName(step, account, agreement))
     return openAccount(step, account);
-  // Another cluster must not be able to create accounts in currencies that were never agreed.
   else countRefusal(node, REFUSAL_MISPLACED);
   return null;
+}
+
+/**
+ * Another cluster must not be able to create accounts in any number of currencies. It may name one that the peering does
+ * not, because a bridge that has lost its disk cannot know the currency of earlier terms.
+ */
+function mayPartnerName(step: SettlementStep, account: Account, { peering }: Agreement): boolean {
+  const { currency } = account;
+  const agreed = peering.price?.currency;
+  const others = accountsWith(step, counterpartyOf(step.node, account))
+    .map((held) => held.account.currency)
+    .filter((one) => one !== agreed);
+  return (
+    currency === agreed || others.includes(currency) || (others.length === 0 && /^[A-Z]{3}$/.test(currency))
+  );
+}
+
+function accountsWith({ node, state }: SettlementStep, cluster: string): AccountState[] {
+  return state === null
+    ? []
+    : accountsOf(state).filter(({ account }) => counterpartyOf(node, account) === cluster);
 }
 
 declare module '../../feature/node.ts' {
@@ -279,14 +296,11 @@ export const settlement: Feature<Settlement, SettlementRecord> = {
 };
 
 function findExportError(
-  { node, state }: SettlementStep,
+  step: SettlementStep,
   cluster: string,
   priority: Priority | null,
 ): ExportError | null {
-  const accounts =
-    state === null
-      ? []
-      : accountsOf(state).filter(({ account }) => counterpartyOf(node, account) === cluster);
+  const accounts = accountsWith(step, cluster);
   if (priority !== LIFELINE && accounts.some(({ isLimited }) => isLimited))
     return { reason: REJECTED_DEBT, detail: because('unpaid-bills') };
   const isFull = (held: AccountState): boolean =>
@@ -345,6 +359,8 @@ function runDueWork(step: SettlementStep): void {
 
 function runRound(step: SettlementStep, held: AccountState): void {
   forgetFailedAnswers(step, held);
+  // A restored bridge may have returned batches that are long settled.
+  if (held.batches.size >= MAX_BATCHES) dropFinishedBatches(step, held);
   reviewPeriod(step, held);
   updateArrears(step, held);
   syncWith(step, held, otherBridgesOf(step, held.account), !isCaughtUp(held));

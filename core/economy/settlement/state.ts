@@ -36,8 +36,11 @@ import {
 /** Identifies a version of a batch. Batches are append-only, so the longer of two replicas contains the shorter. */
 export const batchVersionShape = record({ isByLeft: flag, name: crossingId, count: upTo(MAX_BATCH) });
 export type BatchVersion = Readonly<Of<typeof batchVersionShape>>;
-/** Requests are refused while either cluster has this many batches. Bridges accept copies of twice as many. */
-export const MAX_BATCHES = 1_024;
+/**
+ * Requests are refused while either cluster has this many batches, which hold four full periods. Bridges accept copies
+ * of twice as many.
+ */
+export const MAX_BATCHES = 2_048;
 export const batchVersionsShape = list(batchVersionShape, 8 * MAX_BATCHES);
 
 const batchKey = text(40);

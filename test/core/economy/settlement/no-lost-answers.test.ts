@@ -1,6 +1,6 @@
 import { expect } from 'chai';
 import { listPayments } from '../../../../core/economy/settlement/payments.ts';
-import { MAX_BATCHES } from '../../../../core/economy/settlement/state.ts';
+import { keyOfBatch, MAX_BATCHES } from '../../../../core/economy/settlement/state.ts';
 import { listUnsettled } from '../../../../core/economy/settlement/unsettled.ts';
 import { copyEnvelope, Envelope } from '../../../../core/kernel/envelope.ts';
 import { DISK_FULL } from '../../../../core/schema/disk-conditions.ts';
@@ -104,6 +104,21 @@ describe('R2-9: every delivered answer is settled once', () => {
       expect(listOwed()).to.deep.equal([3, 3, 3, 3]);
     });
 
+  it('although the debtor loses its disks after the peering has become free', () => {
+    trade.serve('france', 'spain', 3);
+    trade.rig.advance(SECOND_US);
+    const peerings = [{ peering: trade.reprice('france', 'spain', null), revocation: null }];
+    for (const name of FRANCE) {
+      trade.rig.crash(name);
+      const node = trade.rig.node(name);
+      Object.assign(node, { given: { ...node.given, peerings } });
+    }
+    for (const node of FRANCE) trade.wipe(node);
+    expect(trade.held('france-1', 'spain'), 'the terms open no account').to.equal(undefined);
+    trade.months(2);
+    expect(listOwed()).to.deep.equal([3, 3, 3, 3]);
+  });
+
   it('or is reported to both sides, if the debtor loses its only copy', () => {
     const restores = FRANCE.map((node) => trade.backUp(node));
     trade.serve('france', 'spain');
@@ -142,6 +157,21 @@ describe('R2-9: every delivered answer is settled once', () => {
       expect(listOwed()).to.deep.equal([4 * months, 4 * months, 4 * months, 4 * months]);
       expect(listPayments(trade.held('france-1', 'spain')!)).to.have.length(2);
     });
+
+  it('in early statements, if a month has more answers than one statement holds', () => {
+    trade = new TradingClusters(['france', 'spain'], { billingMonthUs: 3_600 * SECOND_US });
+    trade.serve('france', 'spain');
+    trade.rig.advance(SECOND_US);
+    const { batches } = trade.held('france-1', 'spain')!;
+    const own = [...batches.values()].find(({ signature }) => signature === null)!;
+    for (let i = 0; i < 400; i++) {
+      const entries = Array.from({ length: 128 }, (_, k) => ({ ...own.entries[0]!, id: `${i} ${k}` }));
+      const batch = { ...own, name: `${i}`, entries, storedCount: entries.length, senders: [] };
+      batches.set(keyOfBatch(batch), batch);
+    }
+    trade.rig.advance(90 * SECOND_US);
+    expect(listOwed()).to.deep.equal([51_201, 51_201, 51_201, 51_201]);
+  });
 
   it('because requests are refused while the table of entries is full', () => {
     trade.serve('france', 'spain');

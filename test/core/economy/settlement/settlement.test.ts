@@ -292,6 +292,19 @@ describe('settlement between clusters', () => {
       expect(owedToSpain()).to.equal(3);
     });
 
+    it('survives debts whose sum is too large to count', () => {
+      for (const name of ['france-1', 'france-2']) {
+        const { batches } = trade.held(name, 'spain')!;
+        const own = [...batches.values()].find(({ signature }) => signature === null)!;
+        const huge = ['a', 'b', 'c'].map((id) => ({ ...own.entries[0]!, id, micros: 2 ** 52 }));
+        own.entries = [...own.entries, ...huge];
+      }
+      trade.months(2);
+      for (const { leftMicros, rightMicros } of trade.statements('spain-1', 'france'))
+        expect(leftMicros + rightMicros).to.be.within(2 ** 52, Number.MAX_SAFE_INTEGER);
+      expect(trade.statements('spain-1', 'france')).to.have.length(2);
+    });
+
     it('R2-9: does not create an account in response to a query', () => {
       const { rig } = trade;
       const account = { ...trade.held('spain-1', 'france')!.account, currency: 'XYZ' };

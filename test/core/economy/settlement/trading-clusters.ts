@@ -10,6 +10,7 @@ import {
 import { nameOf } from '../../../../core/economy/ledger/names.ts';
 import type { Remittance, Statement } from '../../../../core/economy/ledger/settlement-documents.ts';
 import type { AccountState, SettlementStep } from '../../../../core/economy/settlement/state.ts';
+import type { Peering } from '../../../../core/schema/border-documents.ts';
 import type { Parameters } from '../../../../core/schema/parameters.ts';
 import { ANSWER, PEERING } from '../../../../core/schema/kinds.ts';
 import { peeringHash, revocationHash } from '../../../../core/peering/peering.ts';
@@ -173,6 +174,12 @@ export class TradingClusters {
     rig.pump();
   }
 
+  /** Returns the next version of a peering. Null makes it free. */
+  reprice(one: string, other: string, micros: number | null): Peering {
+    const price = micros === null ? null : { ...PRICE, leftMicros: micros, rightMicros: micros };
+    return peeringFor(this.rig.cast, this.specs, one, other, { price, version: 2 });
+  }
+
   /** Delivers a repriced peering, revoked if `isOver`, to the bridges of the `informed` clusters. */
   agree(
     one: string,
@@ -181,10 +188,9 @@ export class TradingClusters {
     isOver = false,
     informed = [one, other],
   ): void {
-    const { rig, specs } = this;
+    const { rig } = this;
     const { cast } = rig;
-    const price = { ...PRICE, leftMicros: microsPerThousand, rightMicros: microsPerThousand };
-    const peering = peeringFor(cast, specs, one, other, { price, version: 2 });
+    const peering = this.reprice(one, other, microsPerThousand);
     const hash = peeringHash(cast, peering);
     const { genesis } = rig.node(`${one}-1`).config;
     const signatures = signByOperators(cast, genesis, revocationHash(cast, hash));
