@@ -336,6 +336,8 @@ function resume(step: GovernanceStep): void {
       noteSettings(step, state, findActiveEffects(chain, now.wallUs - now.monoUs));
   }
   revalidateAttestations(node);
+  // The failure detector has started before the decisions took effect, so it may have admitted a removed node to itself.
+  expelRemoved(step);
   runDueWork(step);
 }
 

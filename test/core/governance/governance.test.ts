@@ -165,6 +165,20 @@ describe('governance of a cluster', () => {
     expect(assembly.stateOf('n2').archive.chain.height).to.equal(1);
   });
 
+  it('R8.2-3: a node that knows of its own removal stays outside the cluster after a restart', () => {
+    const assembly = new Assembly(1, [
+      { name: 'n2', cluster: 'home', region: 'eu/fr', types: ['compute'], operators: 1 },
+    ]).found();
+    const { rig } = assembly;
+    const changes = [change('node', { subject: rig.peer('n1'), value: 0 })];
+    assembly.vote(1, assembly.propose(1, 'membership', changes), true);
+    assembly.advance(80);
+    rig.crash('n1');
+    rig.boot('n1');
+    assembly.advance(5);
+    expect(rig.node('n1').membership).to.equal(null);
+  });
+
   it('R8.2-3: a signed tariff takes effect only after a vote', () => {
     const assembly = new Assembly(3).found();
     const { rig } = assembly;
