@@ -22,14 +22,18 @@ export function countHeldRequests(node: Node, subscriber: Peer, day: number): nu
   return readHistory(node, subscriber, integer, (history) => history.requestsOn(node.config.parameters, day));
 }
 
-/** Adds to a keeper's count the new records of this node that the keeper has not acknowledged. */
-function countFromReport(node: Node, subscriber: Peer, { keeper, day, requests }: KeeperReport): number {
+/**
+ * Adds to a keeper's count the new records that had not left this node when the count arrived. The keeper may have got
+ * any other record without acknowledging it, even through another node. Those are left to its next report, because
+ * counting one twice would deny a lifeline request.
+ */
+function countFromReport(node: Node, subscriber: Peer, { day, requests, receivedUs }: KeeperReport): number {
   const { fresh, pending } = node.features.usage!;
   const countOf = (use: UsageRecord): number =>
     use.subscriber === subscriber && dayOf(node.config.parameters, use.wallUs) === day ? requestsOf(use) : 0;
   let count = requests;
-  for (const { use, heldBy, isResent } of fresh.values())
-    if (!isResent && !heldBy.includes(keeper)) count += countOf(use);
+  for (const { use, isResent, sentUs } of fresh.values())
+    if (!isResent && sentUs > receivedUs) count += countOf(use);
   for (const { use, isNew } of pending.values()) if (isNew && !fresh.has(use.id)) count += countOf(use);
   return count;
 }

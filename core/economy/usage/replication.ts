@@ -28,7 +28,6 @@ import {
   type UsageStep,
 } from './state.ts';
 import { keyAt, keyOfUse } from './tables.ts';
-import { requestsOf } from './totals.ts';
 
 /**
  * Each usage record is replicated to the subscriber's two keepers, which are gateways (R2-10). The node that created it
@@ -120,6 +119,7 @@ export function queueForKeepers(
     heldBy: [...new Set([...known, ...heldBy])],
     isResent: fresh?.isResent ?? isResent,
     queuedUs: fresh?.queuedUs ?? step.now.monoUs,
+    sentUs: fresh?.sentUs ?? NEVER_US,
   });
   usage.nextBringUs = Math.min(usage.nextBringUs, step.now.monoUs + inUs);
 }
@@ -168,6 +168,10 @@ function pushFresh(step: UsageStep, usage: Usage): void {
     resendPages(step, subscriber, keepersOf(step, gateways, subscriber), missing);
   for (const keeper of [...missing.keys()].sort((left, right) => rankOf(step, left) - rankOf(step, right))) {
     const uses = missing.get(keeper)!.slice(0, MAX_IN_FLIGHT);
+    for (const { id } of uses) {
+      const fresh = usage.fresh.get(id)!;
+      fresh.sentUs = Math.min(fresh.sentUs, step.now.monoUs);
+    }
     for (let i = 0; i < uses.length; i += MAX_PUSHED)
       step.send(USES_PUSH, keeper, { uses: uses.slice(i, i + MAX_PUSHED) });
   }
@@ -223,11 +227,8 @@ export function receiveUses(step: UsageStep, { uses }: UsesPush, from: Peer): vo
     if (!pure.verify(use.gateway, nameOf(pure, 'use', use), use.signature)) continue;
     // The sender may be leaving, so its earlier acknowledgement must not let this node delete the record.
     const fresh = usage.fresh.get(use.id);
-    if (fresh?.heldBy.includes(from) === true && !isKeeper(step, use.subscriber)) {
+    if (fresh?.heldBy.includes(from) === true && !isKeeper(step, use.subscriber))
       fresh.heldBy = fresh.heldBy.filter((holder) => holder !== from);
-      // The sender's daily count already includes the record.
-      fresh.isResent = true;
-    }
     const isNew = usage.unstored.size < config.parameters.maxUses && insertUse(step, use, from);
     if (!isNew && isOnDisk(step, use)) stored.push(use);
   }
@@ -261,10 +262,7 @@ function sendAck(step: UsageStep, to: Peer, uses: readonly UsageRecord[]): void 
       const account = accountOf(usageOf(step), subscriber);
       const dates = some.filter((use) => use.subscriber === subscriber).map(({ wallUs }) => wallUs);
       const day = dayOf(step.node.config.parameters, Math.max(...dates));
-      const requests = Math.max(
-        0,
-        countHeldRequests(step.node, subscriber, day) - countUnacked(step, subscriber, day, to),
-      );
+      const requests = countHeldRequests(step.node, subscriber, day);
       return { subscriber, day, requests, isInArrears: isInArrears(step, subscriber, account) };
     });
     const held = some.map((use) => ({
@@ -275,16 +273,6 @@ function sendAck(step: UsageStep, to: Peer, uses: readonly UsageRecord[]): void 
   }
 }
 
-/** Counts a member's usage records for a day that are not acknowledged yet. The member adds those to its own count. */
-function countUnacked(step: UsageStep, subscriber: Peer, day: number, member: Peer): number {
-  const { parameters } = step.node.config;
-  let count = 0;
-  for (const { use, from } of usageOf(step).writes.values())
-    if (from === member && use.subscriber === subscriber && dayOf(parameters, use.wallUs) === day)
-      count += requestsOf(use);
-  return count;
-}
-
 /** Handles a keeper's acknowledgement and its view of the accounts. */
 export function onUsesAck(step: UsageStep, { uses, accounts }: UsesAck, from: Peer): void {
   const usage = usageOf(step);
@@ -292,7 +280,7 @@ export function onUsesAck(step: UsageStep, { uses, accounts }: UsesAck, from: Pe
   if (usage.resends.size > 0 || isDeparting(step.node))
     usage.nextBringUs = Math.min(usage.nextBringUs, step.now.monoUs + PAGE_US);
   for (const { subscriber, day, requests, isInArrears } of accounts) {
-    noteKeeperReport(step, subscriber, { keeper: from, day, requests });
+    noteKeeperReport(step, subscriber, { keeper: from, day, requests, receivedUs: step.now.monoUs });
     if (!isKeeper(step, subscriber)) accountOf(usage, subscriber).isInArrears = isInArrears;
   }
 }

@@ -23,7 +23,7 @@ import { mergeUse } from '../ledger/records.ts';
 import { History } from './history.ts';
 import { END_US, UsageTables } from './tables.ts';
 
-const reportShape = record({ keeper: peer, day: integer, requests: integer });
+const reportShape = record({ keeper: peer, day: integer, requests: integer, receivedUs: integer });
 export type KeeperReport = Of<typeof reportShape>;
 
 const accountShape = record({
@@ -57,6 +57,8 @@ const freshShape = record({
   heldBy: list(peer, MAX_HOLDERS),
   isResent: flag,
   queuedUs: integer,
+  /** When this node first sent the record to any keeper, or NEVER_US. */
+  sentUs: integer,
 });
 /** A pending write. `from` is the sender, or this node. One sender's writes are acknowledged together. */
 const writeShape = record({ use: shared(useShape), from: peer, isKept: flag });

@@ -1,7 +1,7 @@
 import { expect } from 'chai';
 import { minorUnitOf } from '../../../../core/economy/billing/currencies.ts';
 import { accountStatusOf, findKeepers } from '../../../../core/economy/usage/account-status.ts';
-import { USES_ACK } from '../../../../core/economy/usage/replication.ts';
+import { USES_ACK, USES_PUSH, type UsesPush } from '../../../../core/economy/usage/replication.ts';
 import { HOUR_US } from '../../../../core/kernel/time.ts';
 import * as kinds from '../../../../core/schema/kinds.ts';
 import { DISK_FULL } from '../../../../core/schema/disk-conditions.ts';
@@ -94,6 +94,23 @@ describe('the priority of a request', () => {
     rig.advance(1.5 * SECOND_US);
     rig.drops = () => false;
     rig.advance(20 * SECOND_US);
+    expect([3, 4].map((n) => priorityOf(rig, 'ann', gateway, n))).to.deep.equal(['lifeline', 'paid']);
+  });
+
+  it('counts a request once if its usage record reaches a keeper through another node', () => {
+    const rig = startMetered();
+    const keepers = findKeepers(rig.node('front'), rig.peer('ann'));
+    const gateway = GATEWAYS.find((name) => !keepers.includes(rig.peer(name)))!;
+    rig.drops = ({ kind }) => kind === USES_PUSH;
+    for (const n of [1, 2]) priorityOf(rig, 'ann', gateway, n);
+    rig.advance(1.5 * SECOND_US);
+    const push = rig.sent.findLast(({ kind }) => kind === USES_PUSH)!;
+    const [first, second] = (push.body as UsesPush).uses;
+    rig.drops = () => false;
+    rig.deliver(envelopeOf(USES_PUSH, keepers[1], keepers[0], { uses: [first] }));
+    rig.pump();
+    rig.deliver(envelopeOf(USES_PUSH, rig.peer(gateway), keepers[0], { uses: [second] }));
+    rig.pump();
     expect([3, 4].map((n) => priorityOf(rig, 'ann', gateway, n))).to.deep.equal(['lifeline', 'paid']);
   });
 

@@ -201,7 +201,13 @@ describe('ledger invariants', () => {
     const record = other.disk.records.get(`usage/${id}`)!;
     other.disk.records.delete(`usage/${id}`);
     expectToSee(judge(), /does not replicate to .* a usage record that is on only one disk$/);
-    usageOf(by).fresh.set(id, { use: receipt.body as UsageRecord, heldBy: [], isResent: false, queuedUs: 0 });
+    usageOf(by).fresh.set(id, {
+      use: receipt.body as UsageRecord,
+      heldBy: [],
+      isResent: false,
+      queuedUs: 0,
+      sentUs: 0,
+    });
     expect(judge().violated).to.equal(0);
     usageOf(by).fresh.delete(id);
     const reported = new LedgerReplicationCheck(new Lineage());
