@@ -63,6 +63,11 @@ const BENCHMARKS: Record<string, Benchmark> = {
       'CPU time to upload and delete many small files, compared with another release  [--baseline DIR] [--files N]',
     load: () => import('./folders.ts'),
   },
+  disk: {
+    summary:
+      'latency and throughput of small writes, compared with another release  [--baseline DIR] [--rounds N]',
+    load: () => import('./disk.ts'),
+  },
   cores: {
     summary: 'speed-up of a 100,000-node run on several cores  [--nodes N] [--cores C] [--seconds S]',
     load: () => import('./cores.ts'),

@@ -5,6 +5,9 @@ import { existsSync } from 'node:fs';
 import { spawnSync } from 'node:child_process';
 import { fileURLToPath } from 'node:url';
 
+// Writes to a stalled disk must not take every thread. Older versions of Node have started the pool by now.
+process.env.UV_THREADPOOL_SIZE ??= '16';
+
 const home = fileURLToPath(new URL('..', import.meta.url));
 const built = new URL('../dist/bundle/start.js', import.meta.url);
 const isCheckout = existsSync(new URL('../tsconfig.build.json', import.meta.url));

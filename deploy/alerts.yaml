@@ -93,6 +93,14 @@ groups:
           summary: '{{ $labels.instance }} refuses writes, because its disk is full.'
           remedy: Free some space. The node resumes without a restart.
 
+      - alert: WatershedDiskStalled
+        expr: watershed_disk_stalled == 1
+        for: 1m
+        labels: { severity: critical }
+        annotations:
+          summary: '{{ $labels.instance }} cannot write, because its disk does not respond.'
+          remedy: Check the disk, its load and the kernel log. The node resumes without a restart.
+
       - alert: WatershedRequestsFailing
         # Invalid and cancelled requests are the client's doing. A few failures at a quiet gateway raise no alert.
         expr: |

@@ -7,6 +7,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import type { Ref } from '../../core/kernel/shape.ts';
 import { replaceFile, syncFolderLater, writeDurably } from '../base/durable-file.ts';
 import { touchLocks } from '../base/lock.ts';
+import { Serial } from '../base/serial.ts';
 import { onDiskThread } from './disk-thread.ts';
 import { GroupCommit } from './group-commit.ts';
 import { CONTENTS_FOLDER } from './stored-format.ts';
@@ -17,6 +18,8 @@ const PIECE_BYTES = 512 * 1024;
 /** These errors say nothing about the file. */
 const TEMPORARY = new Set(['EMFILE', 'ENFILE', 'ENOMEM', 'EAGAIN']);
 const RETRY_MS = 1_000;
+/** Half of the thread pool that cli/watershed.js asks for, so that a stalled disk leaves threads to resolve host names. */
+const MAX_CHANGES = 8;
 
 /** Receives the bytes that start at offset `at`. The buffer is reused once the result has settled. */
 export type TakePiece = (piece: Uint8Array, at: number) => Promise<void> | void;
@@ -34,6 +37,8 @@ export class ChunkFiles {
   private readonly nodeFolder: string;
   private readonly folder: string;
   private readonly syncs = new GroupCommit<void>(() => syncFolderLater(this.folder));
+  private readonly lanes = Array.from({ length: MAX_CHANGES }, () => new Serial());
+  private changes = 0;
 
   constructor(nodeFolder: string) {
     this.nodeFolder = nodeFolder;
@@ -43,7 +48,7 @@ export class ChunkFiles {
   /** Creates or replaces a chunk's file. It is durable after the next `sync`. Rejects with file system errors. */
   async write(pod: string, { hash }: Ref, bytes: Uint8Array): Promise<void> {
     if (!existsSync(this.folder)) await onDiskThread('makeFolderDurably', this.folder, 0o700);
-    return replaceFile(this.pathOf(pod, hash), bytes, 0o600);
+    return this.inLane(() => replaceFile(this.pathOf(pod, hash), bytes, 0o600));
   }
 
   sync(): Promise<void> {
@@ -52,7 +57,7 @@ export class ChunkFiles {
 
   async erase(pod: string, hash: string): Promise<void> {
     if (!isChunkName(pod, hash)) return;
-    await unlink(this.pathOf(pod, hash)).catch((error: NodeJS.ErrnoException) => {
+    await this.inLane(() => unlink(this.pathOf(pod, hash))).catch((error: NodeJS.ErrnoException) => {
       if (error.code !== 'ENOENT') throw error;
     });
   }
@@ -107,6 +112,10 @@ export class ChunkFiles {
         linkSync(shared, own);
       }
     }
+  }
+
+  private inLane(change: () => Promise<void>): Promise<void> {
+    return this.lanes[this.changes++ % MAX_CHANGES].run(change);
   }
 
   private pathOf(pod: string, hash: string): string {

@@ -1,5 +1,6 @@
 /** Finds or downloads the files of one model in node.yaml, and records the commits of hub models. */
-import { existsSync, mkdirSync, readFileSync } from 'node:fs';
+import { existsSync, readFileSync } from 'node:fs';
+import { mkdir } from 'node:fs/promises';
 import { join, resolve } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
 import { z } from 'zod';
@@ -57,7 +58,7 @@ export async function findModel(
     const model = await downloadHubModel(source, { ...options, file, commits });
     return { ...(await locate(model, model.copies)), commit: model.origin!.commit, commits: model.commits };
   }
-  mkdirSync(join(folder, MODELS_FOLDER), { recursive: true });
+  await mkdir(join(folder, MODELS_FOLDER), { recursive: true });
   const own = resolve(folder, MODELS_FOLDER, `${name.replaceAll('/', '_')}.${hashFnv1a32(name)}`);
   if (source !== BUILT_IN) return locate(await openLocalModel(pathIn(folder, source), file), own);
   await writeEmbeddingModel(`${own}.onnx`, hashFnv1a32(name));

@@ -8,9 +8,9 @@
  */
 import { createHash, randomUUID, type Hash } from 'node:crypto';
 import * as fs from 'node:fs';
-import { open, type FileHandle } from 'node:fs/promises';
+import { copyFile, mkdir, open, rename, rm, symlink, type FileHandle } from 'node:fs/promises';
 import { basename, dirname, join, relative, sep } from 'node:path';
-import { writeDurably } from '../base/durable-file.ts';
+import { replaceFile, syncFolderLater } from '../base/durable-file.ts';
 import { BLOB_HASH, COMMIT, HubClient, HubError, HubUnavailable, RevisionMissing } from './hub-client.ts';
 import type { ClientOptions, HubFile, Listing } from './hub-client.ts';
 import { MODEL_CARD } from './hub-layout.ts';
@@ -93,12 +93,12 @@ export class CachedRepository {
   }
 
   /** Records the revision for offline use. This is done last, so that an interrupted update leaves the previous commit usable. */
-  remember(revision: string): void {
+  async remember(revision: string): Promise<void> {
     if (this.offlineReason !== null) return;
     const { commit } = this.listing;
-    fs.mkdirSync(this.snapshot, { recursive: true });
-    writeIfChanged(join(this.folder, 'watershed', `${commit}.json`), JSON.stringify(this.listing));
-    if (revision !== commit) writeIfChanged(join(this.folder, 'refs', revision), commit);
+    await mkdir(this.snapshot, { recursive: true });
+    await writeIfChanged(join(this.folder, 'watershed', `${commit}.json`), JSON.stringify(this.listing));
+    if (revision !== commit) await writeIfChanged(join(this.folder, 'refs', revision), commit);
   }
 
   /** Puts a file into the snapshot and verifies it, even if cached. `onBytes` receives its size on disk so far. */
@@ -111,15 +111,15 @@ export class CachedRepository {
     }
     const path = join(this.snapshot, file.name);
     if (fs.existsSync(path) && fs.realpathSync(path) === fs.realpathSync(blob)) return;
-    fs.mkdirSync(dirname(path), { recursive: true });
+    await mkdir(dirname(path), { recursive: true });
     const draft = join(dirname(path), `.${randomUUID()}`);
     try {
-      fs.symlinkSync(relative(dirname(path), blob), draft);
+      await symlink(relative(dirname(path), blob), draft);
     } catch {
       // Windows and some file systems have no symbolic links.
-      fs.copyFileSync(blob, draft);
+      await copyFile(blob, draft);
     }
-    fs.renameSync(draft, path);
+    await rename(draft, path);
   }
 
   private blobOf({ hash }: HubFile): string {
@@ -153,8 +153,8 @@ export class CachedRepository {
   private async download(file: HubFile, onBytes: (bytes: number) => void): Promise<void> {
     const blob = this.blobOf(file);
     const partial = `${blob}.incomplete`;
-    fs.mkdirSync(dirname(blob), { recursive: true });
-    if ((sizeOf(partial) ?? 0) > file.size) fs.rmSync(partial, { force: true });
+    await mkdir(dirname(blob), { recursive: true });
+    if ((sizeOf(partial) ?? 0) > file.size) await rm(partial, { force: true });
     const progress = (): number => sizeOf(partial) ?? 0;
     let offset = 0;
     const attempt = (): Promise<boolean> => {
@@ -168,7 +168,7 @@ export class CachedRepository {
         if (!(error instanceof HubUnavailable)) throw error;
         throw new HubUnavailable(`${file.name}: ${error.message}. The next attempt resumes the download.`);
       }
-      fs.rmSync(partial, { force: true });
+      await rm(partial, { force: true });
       // The damage may be in the bytes from an earlier attempt, so start once more from the beginning.
       if (offset === 0 || !mayRestart)
         throw new HubError(
@@ -211,7 +211,7 @@ export class CachedRepository {
     const blob = this.blobOf(file);
     const isOurs = (path: string): boolean => fs.statSync(path, { throwIfNoEntry: false })?.ino === ino;
     try {
-      if (isOurs(partial)) fs.renameSync(partial, blob);
+      if (isOurs(partial)) await rename(partial, blob);
     } catch (error) {
       if ((error as NodeJS.ErrnoException).code !== 'ENOENT') throw error;
     }
@@ -246,10 +246,11 @@ function rebuildListing(folder: string, commit: string): Listing | null {
   return { commit, files, ...readModelCard(join(snapshot, MODEL_CARD)) };
 }
 
-function writeIfChanged(path: string, text: string): void {
+async function writeIfChanged(path: string, text: string): Promise<void> {
   if (readText(path) === text) return;
-  fs.mkdirSync(dirname(path), { recursive: true });
-  writeDurably(path, text);
+  await mkdir(dirname(path), { recursive: true });
+  await replaceFile(path, Buffer.from(text), 0o644);
+  await syncFolderLater(dirname(path));
 }
 
 function readText(path: string): string | undefined {

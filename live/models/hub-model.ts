@@ -92,7 +92,7 @@ export async function downloadHubModel(source: string, options: HubOptions = {})
   const data = files.filter(({ name }) => externalData.has(name));
   await download.plan([...first, ...data]);
   await download.fetch(data);
-  cached.remember(revision);
+  await cached.remember(revision);
 
   const commits = { [repository]: commit };
   let model = await openLocalModel(cached.snapshot, graph);
@@ -127,12 +127,12 @@ async function fetchBasePooling(
     const cached = await CachedRepository.open(settings, { repository, revision }, options);
     commits[repository] = cached.listing.commit;
     // The listing is needed offline even if it has no pooling files.
-    cached.remember(cached.listing.commit);
+    await cached.remember(cached.listing.commit);
     const files = cached.listing.files.filter(({ name }) => POOLING_FILES.test(name));
     const isSmall = files.length <= MAX_POOLING_FILES && sumOf(files) <= MAX_POOLING_BYTES;
     if (!isSmall || !files.some(({ name }) => name === POOLING_CONFIG)) return [];
     for (const file of files) await cached.fetch(file, () => undefined);
-    cached.remember(revision);
+    await cached.remember(revision);
     if (pooling === undefined) onNote?.(`using the pooling configuration of its base model ${repository}`);
     return files.map(({ name, size }) => ({
       name,

@@ -40,6 +40,8 @@ tests:
       - { series: 'watershed_disk_size_bytes{instance="good"}', values: 100x400 }
       - { series: 'watershed_disk_full{instance="bad"}', values: 1x400 }
       - { series: 'watershed_disk_full{instance="good"}', values: 0x400 }
+      - { series: 'watershed_disk_stalled{instance="bad"}', values: 1x400 }
+      - { series: 'watershed_disk_stalled{instance="good"}', values: 0x400 }
       - { series: 'watershed_questions_total{instance="bad",outcome="OK"}', values: 0+8x400 }
       - { series: 'watershed_questions_total{instance="bad",outcome="OVERLOADED"}', values: 0+2x400 }
       - { series: 'watershed_questions_total{instance="good",outcome="OK"}', values: 0+50x400 }
@@ -94,6 +96,7 @@ tests:
           - { labels: '{alertname="WatershedExpiresThisWeek",instance="bad"}', value: 1 }
           - { labels: '{alertname="WatershedDiskLow",instance="bad"}', value: 1 }
           - { labels: '{alertname="WatershedDiskFull",instance="bad"}', value: 1 }
+          - { labels: '{alertname="WatershedDiskStalled",instance="bad"}', value: 1 }
           - { labels: '{alertname="WatershedRequestsFailing",instance="bad"}', value: 1 }
           - { labels: '{alertname="WatershedPodsUnderReplicated",instance="bad"}', value: 1 }
           - { labels: '{alertname="WatershedStatusError",instance="bad"}', value: 1 }
