@@ -36,7 +36,7 @@ import {
   cacheOutcome,
   type CachedOutcome,
 } from '../base/duplicate-cache.ts';
-import { abandoned } from './cancellation.ts';
+import { abandonSearch } from './cancellation.ts';
 import { errorOfRejections } from './decide.ts';
 import { closeSearch, isOfOneCluster, onSearchDue, openSearch } from './search.ts';
 import { findNextWaiting, findPeeredNamed, isAtLimit, mayWaitForPlace } from './peering-limit.ts';
@@ -297,7 +297,7 @@ function endOrphans(step: Step, bridge: Bridge, searcher: Searcher): void {
   // Ending one request may end others that waited for its place, so each is looked up afresh.
   const findOrphan = (): Search | undefined => searcher.searches.entries().find(isOrphan);
   for (let orphan = findOrphan(); orphan !== undefined; orphan = findOrphan())
-    endCrossing(step, bridge, searcher, orphan, abandoned(orphan));
+    endCrossing(step, bridge, searcher, orphan, abandonSearch(step, orphan));
 }
 
 export function onBridgeAlarm(step: Step, bridge: Bridge): void {

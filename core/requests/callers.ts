@@ -16,6 +16,7 @@ import { because } from '../wording/reason.ts';
 import { findCrossingOfSender } from './cancellation.ts';
 import type { Node, Step } from './node.ts';
 import type { Search } from './search-state.ts';
+import { isOfOneCluster } from './search.ts';
 
 export function onWaiting({ node, now }: Step, caller: Peer): void {
   const lostAtUs = now.monoUs + pauseLimitUs(node.config.parameters);
@@ -39,11 +40,14 @@ export function onInquiry(step: Step, envelope: Envelope): void {
   const { node, now } = step;
   const { compute, bridge } = node;
   const hasJob = compute?.jobs.some((job) => isSameJob(job, envelope)) === true;
-  if (hasJob || findCrossingOfSender(node, envelope) !== null)
+  const { from, origin, originBoot, n } = envelope;
+  const wasTakenOver = bridge?.inward.searches.get(origin, originBoot, n)?.formerCaller?.asker === from;
+  if (hasJob || wasTakenOver || findCrossingOfSender(node, envelope) !== null)
     return reply(step, envelope, WORKING, { by: node.self, ahead: 0 });
   for (const role of [compute, bridge]) {
     const known = role === null ? undefined : findCachedOutcome(role.answered, now, envelope);
-    if (known?.askers.includes(envelope.from) === true) return reply(step, envelope, ANSWER, known.answer!);
+    if (known?.askers.some((asker) => asker === from || isOfOneCluster(node, asker, from)) === true)
+      return reply(step, envelope, ANSWER, known.answer!);
   }
   replyOutcome(step, envelope, refusal(NOT_READY, because('request-unknown'), []));
 }

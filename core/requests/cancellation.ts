@@ -4,6 +4,7 @@ import type { Envelope } from '../kernel/envelope.ts';
 import { NOBODY } from '../kernel/peers.ts';
 import { CANCEL, type Cancel } from '../schema/kinds.ts';
 import { CANCELLED, NOT_READY } from '../schema/outcomes.ts';
+import { pauseLimitUs } from '../schema/request-spec.ts';
 import type { Node, Step } from './node.ts';
 import { sendToAwaitedPeer, type Search, type Searcher } from './search-state.ts';
 import { because } from '../wording/reason.ts';
@@ -50,9 +51,21 @@ export function cancelled(rejected: Search['rejected']): Outcome {
   return refusal(CANCELLED, because('cancelled'), rejected);
 }
 
-/** The outcome of an abandoned search. It is retryable, in case the caller is waiting again when it arrives. */
-export function abandoned({ rejected }: Search): Outcome {
-  return refusal(NOT_READY, because('request-abandoned'), rejected);
+/**
+ * Returns the outcome of a search whose caller has stopped waiting. It is retryable, in case the caller is waiting again
+ * when it arrives.
+ *
+ * A search that the caller had taken over returns to its former caller instead. The takeover may have been a retry that
+ * was delayed by a pause, and the former caller may be relaying the stream.
+ */
+export function abandonSearch({ node, now }: Step, search: Search): Outcome | null {
+  const { formerCaller } = search;
+  if (formerCaller === null) return refusal(NOT_READY, because('request-abandoned'), search.rejected);
+  search.asker = formerCaller.asker;
+  search.askerAttempt = formerCaller.attempt;
+  search.formerCaller = null;
+  search.callerLostAtUs = now.monoUs + pauseLimitUs(node.config.parameters);
+  return null;
 }
 
 /** Tells the peer that a search is waiting for, if there is one, to discard the work. */

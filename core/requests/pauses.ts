@@ -50,9 +50,9 @@ export function reportStall({ node, out }: Step, search: Search): void {
 
 /** Stops waiting for the current attempt, and remembers it if its peer may only have paused. */
 export function suspendAttempt(searcher: Searcher, search: Search, now: Now): void {
-  const { asked: peer, attempt, stage, peerLostAtUs } = search;
+  const { asked: peer, attempt, stage, peerLostAtUs, price } = search;
   releasePeer(searcher, search);
-  if (mayHavePaused(search, now)) search.paused = { peer, attempt, stage, peerLostAtUs };
+  if (mayHavePaused(search, now)) search.paused = { peer, attempt, stage, peerLostAtUs, price };
 }
 
 /** Returns to the suspended attempt, because no other node has taken the request. Returns false if there is none. */
@@ -65,11 +65,12 @@ export function fallBack(step: Step, searcher: Searcher, search: Search): boolea
 
 /** Makes the suspended attempt the current one. */
 export function resumeAttempt({ node, now }: Step, searcher: Searcher, search: Search): void {
-  const { peer, attempt, stage, peerLostAtUs } = search.paused!;
+  const { peer, attempt, stage, peerLostAtUs, price } = search.paused!;
   releasePeer(searcher, search);
   awaitPeer(searcher, search, now, peer, node.config.parameters.silenceUs);
   search.attempt = attempt;
   search.stage = stage;
+  search.price = price;
   search.askedUs = 0;
   search.peerLostAtUs = peerLostAtUs;
 }

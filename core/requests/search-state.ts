@@ -51,7 +51,13 @@ const streamShape = record({
 export type Stream = Of<typeof streamShape>;
 
 /** An attempt that has timed out, although its peer may only have paused; see `pauses.ts`. */
-const pausedShape = record({ peer, attempt: integer, stage: upTo(STAGES.length - 1), peerLostAtUs: integer });
+const pausedShape = record({
+  peer,
+  attempt: integer,
+  stage: upTo(STAGES.length - 1),
+  peerLostAtUs: integer,
+  price: optional(shared(crossingPriceShape)),
+});
 
 /** The state of an open request while this node looks for a node to serve it. */
 export const searchShape = record({
@@ -62,6 +68,8 @@ export const searchShape = record({
   /** The caller and its attempt number. */
   asker: peer,
   askerAttempt: integer,
+  /** The bridge from which `asker` has taken the request over; see `abandonSearch`. */
+  formerCaller: optional(record({ asker: peer, attempt: integer })),
   /** When a bridge gives the request up, unless its caller sends a keep-alive first. */
   callerLostAtUs: integer,
   scope: upTo(SCOPE_AGENT),

@@ -93,6 +93,7 @@ export function openSearch(
     const open = searches.get(envelope.origin, envelope.originBoot, envelope.n)!;
     if (mayTakeOver(node, open, envelope)) {
       // The remote cluster timed out and retried through another of its bridges, so send the answer to the new bridge.
+      open.formerCaller = { asker: open.asker, attempt: open.askerAttempt };
       open.asker = envelope.from;
       open.askerAttempt = envelope.attempt;
       open.callerLostAtUs = callerLostAtUs;
@@ -111,6 +112,7 @@ export function openSearch(
     n: envelope.n,
     asker: envelope.from,
     askerAttempt: envelope.attempt,
+    formerCaller: null,
     callerLostAtUs,
     scope,
     want,

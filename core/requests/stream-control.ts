@@ -3,7 +3,7 @@ import { onResendPieces } from '../inference/job-pieces.ts';
 import { onCancelJob } from '../inference/stopping.ts';
 import type { Envelope } from '../kernel/envelope.ts';
 import { endCrossing } from './bridge.ts';
-import { abandoned, cancelSearch, findCrossingOfSender, findSearchOfSender } from './cancellation.ts';
+import { abandonSearch, cancelSearch, findCrossingOfSender, findSearchOfSender } from './cancellation.ts';
 import { onUserCancel } from './gateway.ts';
 import { sendToAwaitedPeer } from './search-state.ts';
 import { NOBODY } from '../kernel/peers.ts';
@@ -18,7 +18,7 @@ export function receiveCancel(step: Step, envelope: Envelope<typeof CANCEL>): vo
     const search = findSearchOfSender(searcher, envelope);
     if (search === null) continue;
     const { isAbandoned } = envelope.body;
-    const outcome = isAbandoned === true ? abandoned(search) : cancelSearch(step, search);
+    const outcome = isAbandoned === true ? abandonSearch(step, search) : cancelSearch(step, search);
     endCrossing(step, bridge!, searcher, search, outcome);
     return;
   }
