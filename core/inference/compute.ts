@@ -52,6 +52,7 @@ import {
 import { ownTrust, TRUST_LEVELS } from '../trust/attestation.ts';
 import { isStep } from '../schema/agent-plan.ts';
 import {
+  awaitsLease,
   isSameJob,
   jobShape,
   MIN_JOB_RETRY_US,
@@ -68,7 +69,7 @@ import {
   FAILURE_TIMED_OUT,
 } from '../schema/infer-failures.ts';
 import { onConsentAlarm } from './consent-watch.ts';
-import { runIdOf } from './job-pieces.ts';
+import { releasePieces, runIdOf } from './job-pieces.ts';
 import { findUpstreamError, regionOfModel } from './upstreams.ts';
 import { createFetches, applyPodReply } from './pod-context.ts';
 import { findPodsError } from '../consent/request-validation.ts';
@@ -207,6 +208,8 @@ function accept(
     budgetTokens: agentTerms?.budgetTokens ?? null,
     resultKey: agentTerms?.resultKey ?? null,
     pieces: null,
+    withheldFrom: null,
+    withheldResult: null,
     stop: null,
   });
 
@@ -236,16 +239,27 @@ const HUNG_US = 10_000_000;
 
 export function onInferred(step: Step, compute: Compute, envelope: Envelope<typeof INFERRED>): void {
   const { node, now } = step;
-  const at = compute.jobs.findIndex((job) => job.isStarted && job.number === envelope.n);
-  if (envelope.originBoot !== node.bootCount || at < 0) {
-    countRefusal(node, REFUSAL_LATE);
-    return;
-  }
+  const job = compute.jobs.find(({ isStarted, number }) => isStarted && number === envelope.n);
+  if (envelope.originBoot !== node.bootCount || job === undefined) countRefusal(node, REFUSAL_LATE);
+  else if (job.stop !== STOP_AND_DISCARD && awaitsLease(job, now)) job.withheldResult = envelope.body;
+  else finishJob(step, compute, job, envelope.body);
+}
 
-  const job = compute.jobs[at];
-  compute.jobs.splice(at, 1);
+/** Sends the output of the streams that hold their leases again, and frees the slots of those that have been stopped. */
+function releaseOutput(step: Step, compute: Compute): void {
+  for (const job of compute.jobs.filter(({ fetches }) => fetches.length > 0)) {
+    if (job.stop !== STOP_AND_DISCARD) {
+      if (awaitsLease(job, step.now)) continue;
+      releasePieces(step, job);
+    }
+    if (job.withheldResult !== null) finishJob(step, compute, job, job.withheldResult);
+  }
+}
+
+function finishJob(step: Step, compute: Compute, job: Job, inferred: Inferred): void {
+  const { node, now } = step;
+  compute.jobs.splice(compute.jobs.indexOf(job), 1);
   countRunning(compute, now, -1);
-  const inferred = envelope.body;
   if (isTrialJob(job)) {
     countTrialJob(node, job, inferred.answer !== null);
     fillSlots(step, compute);
@@ -322,7 +336,10 @@ function reasonOfFailure({ failure, error }: Inferred): JobError {
 
 export function onComputeAlarm(step: Step, compute: Compute): void {
   const { node, now } = step;
-  onConsentAlarm(step);
+  if (now.monoUs >= (compute.nextCheckUs ?? NEVER_US)) {
+    onConsentAlarm(step, compute);
+    releaseOutput(step, compute);
+  }
   if (now.monoUs >= compute.nextWorkingUs) endOrphanedJobs(step, compute.jobs);
   // Recheck the queue, because a model may have finished loading or a deadline may have passed.
   if (node.models !== null || now.monoUs >= compute.nextWorkingUs) fillSlots(step, compute);

@@ -1,11 +1,13 @@
 import type { Envelope } from '../kernel/envelope.ts';
-import { NEVER_US, type Now } from '../kernel/time.ts';
+import type { Now } from '../kernel/time.ts';
 import { hasMemberType, liveMembersOf } from '../membership/members.ts';
 import { isStep } from '../schema/agent-plan.ts';
 import { AGENT_USE, COMPUTE_USE } from '../schema/consent-documents.ts';
 import { POD_CHECK, type POD_CHECKED } from '../schema/kinds.ts';
 import { isRetryable, NOT_READY, type ErrorCode } from '../schema/outcomes.ts';
 import type { PodCheck } from '../schema/pod-records.ts';
+import { pauseLimitUs } from '../schema/request-spec.ts';
+import type { Compute } from './compute.ts';
 import { MIN_JOB_RETRY_US, sendRefusal, STOP_AND_DISCARD, type Job } from './jobs.ts';
 import type { Node, Step } from './node.ts';
 import { discardJob } from './stopping.ts';
@@ -15,6 +17,9 @@ import { because, type Reason } from '../wording/reason.ts';
  * While a job runs on pod data, the compute node asks pod hosts twice a second whether the consent still holds
  * (R6.2-4). The job stops when a host reports the consent invalid, or when no host has confirmed it for one policy
  * lease, so a network partition cannot hide a withdrawal. A check reads no data and leaves no receipt.
+ *
+ * A stream that has begun cannot move to another node, so it may outlast its lease by a pause (R5.3-5). It withholds its
+ * output until a host confirms the consent again.
  */
 
 const CHECK_EVERY_US = 500_000;
@@ -23,22 +28,22 @@ const HOSTS_ASKED = 3;
 
 export function watchConsent(node: Node, now: Now, job: Job): void {
   if (job.fetches.length === 0) return;
-  for (const fetch of job.fetches) fetch.freshUntilUs = confirmedUntilUs(node, now);
+  for (const fetch of job.fetches) fetch.freshUntilUs = confirmedUntilUs(node, now.monoUs);
   node.compute!.nextCheckUs ??= now.monoUs + CHECK_EVERY_US;
 }
 
-function confirmedUntilUs({ config: { parameters } }: Node, now: Now): number {
-  return now.monoUs + Math.max(parameters.podLeaseUs, parameters.silenceUs);
+function confirmedUntilUs({ config: { parameters } }: Node, askedUs: number): number {
+  return askedUs + Math.max(parameters.podLeaseUs, parameters.silenceUs);
 }
 
-export function onConsentAlarm(step: Step): void {
+export function onConsentAlarm(step: Step, compute: Compute): void {
   const { node, now } = step;
-  const compute = node.compute!;
-  if (now.monoUs < (compute.nextCheckUs ?? NEVER_US)) return;
   const watched = compute.jobs.filter(isWatched);
   compute.nextCheckUs = watched.length === 0 ? null : now.monoUs + CHECK_EVERY_US;
   for (const job of watched) {
-    if (job.fetches.every(({ freshUntilUs }) => now.monoUs < freshUntilUs)) askHosts(step, job);
+    const hasBegun = job.pieces !== null && job.withheldFrom !== 0;
+    const graceUs = hasBegun ? pauseLimitUs(node.config.parameters) : 0;
+    if (job.fetches.every(({ freshUntilUs }) => now.monoUs < freshUntilUs + graceUs)) askHosts(step, job);
     else endJob(step, job, NOT_READY, because('consent-unconfirmed'));
   }
 }
@@ -54,7 +59,7 @@ function askHosts({ node, now, out }: Step, job: Job): void {
   const { region } = node.config.manifest;
   // The envelope's `n` identifies the job, and its `attempt` identifies the pod.
   job.want.pods.forEach(({ owner, number, plan, permission }, pod) => {
-    const body: PodCheck = { owner, number, permission, use, plan, region };
+    const body: PodCheck = { owner, number, permission, use, plan, region, askedUs: now.monoUs };
     for (let i = 0; i < Math.min(HOSTS_ASKED, hosts.length); i++) {
       const host = hosts[(first + i) % hosts.length];
       out.send(POD_CHECK, node.self, host, node.self, node.bootCount, job.number, pod, body);
@@ -72,7 +77,8 @@ export function onConsentChecked(step: Step, envelope: Envelope<typeof POD_CHECK
   if (job === undefined || fetch === undefined || origin !== node.self || originBoot !== node.bootCount)
     return true;
   const { refusal } = body;
-  if (refusal === null) fetch.freshUntilUs = confirmedUntilUs(node, now);
+  const untilUs = confirmedUntilUs(node, Math.min(body.askedUs, now.monoUs));
+  if (refusal === null) fetch.freshUntilUs = Math.max(fetch.freshUntilUs, untilUs);
   else endJob(step, job, refusal.code, refusal.detail);
   return true;
 }

@@ -2,7 +2,7 @@ import { countRefusal, REFUSAL_LATE } from '../base/refusals.ts';
 import { Digest } from '../kernel/digest.ts';
 import type { Envelope } from '../kernel/envelope.ts';
 import { MAX_KEPT_PIECES, PIECE, type Piece, type RESEND } from '../schema/kinds.ts';
-import { isSameJob, STOP_AND_DISCARD, type Job } from './jobs.ts';
+import { awaitsLease, isSameJob, STOP_AND_DISCARD, type Job } from './jobs.ts';
 import type { Node, Step } from './node.ts';
 import { regionOfModel } from './upstreams.ts';
 
@@ -36,18 +36,31 @@ export function onJobPiece(step: Step, jobs: readonly Job[], envelope: Envelope<
     run: job.pieces.at(-1)?.run ?? runIdOf(node, job),
   };
   if (job.pieces.push(piece) > MAX_KEPT_PIECES) job.pieces.shift();
-  sendPiece(step, job, piece);
+  if (awaitsLease(job, step.now)) job.withheldFrom ??= index;
+  if (job.withheldFrom === null) sendPiece(step, job, piece);
+}
+
+/** Sends the pieces that have waited for a lease. */
+export function releasePieces(step: Step, job: Job): void {
+  if (job.withheldFrom === null) return;
+  sendPiecesFrom(step, job, job.withheldFrom);
+  job.withheldFrom = null;
 }
 
 /** Handles a RESEND. Returns false if its sender has no such job here. */
 export function onResendPieces(step: Step, jobs: readonly Job[], envelope: Envelope<typeof RESEND>): boolean {
   const job = jobs.find((one) => isSameJob(one, envelope));
   if (job === undefined) return false;
+  if (job.withheldFrom === null && !awaitsLease(job, step.now))
+    sendPiecesFrom(step, job, envelope.body.index);
+  return true;
+}
+
+function sendPiecesFrom(step: Step, job: Job, from: number): void {
   const pieces = job.pieces ?? [];
-  const first = pieces.findIndex(({ index }) => index === envelope.body.index);
+  const first = pieces.findIndex(({ index }) => index === from);
   // Without the missing piece, the later ones are of no use to the gateway.
   if (first >= 0) for (const piece of pieces.slice(first)) sendPiece(step, job, piece);
-  return true;
 }
 
 function sendPiece({ node, out }: Step, job: Job, piece: Piece): void {

@@ -1,8 +1,10 @@
 import type { Envelope } from '../kernel/envelope.ts';
 import { optional, flag, integer, list, peer, record, shared, text, upTo, type Of } from '../kernel/shape.ts';
+import type { Now } from '../kernel/time.ts';
 import { orderOf, priorityShape, type Priority } from '../schema/priority.ts';
 import { requestSpecShape } from '../schema/request-spec.ts';
 import { MAX_KEPT_PIECES, pieceBody, REFUSED, type RejectedCandidate } from '../schema/kinds.ts';
+import { inferredBody } from '../schema/device-bodies.ts';
 import { agreementKey } from '../schema/key-bodies.ts';
 import type { ErrorCode } from '../schema/outcomes.ts';
 import type { Step } from './node.ts';
@@ -41,6 +43,9 @@ export const jobShape = record({
   /** For an agent's step: the tokens that the agent has left. */
   budgetTokens: optional(integer),
   pieces: optional(list(pieceBody, MAX_KEPT_PIECES)),
+  /** The output of a stream that waits for a policy lease: the index of its first unsent piece, and its result. */
+  withheldFrom: optional(integer),
+  withheldResult: optional(shared(inferredBody)),
   stop: optional(upTo(STOP_AND_DISCARD)),
   /** For an agent's step: the public key with which the result is encrypted. */
   resultKey: optional(agreementKey),
@@ -59,6 +64,11 @@ export function isSameJob(job: Job, envelope: Envelope): boolean {
     job.attempt === envelope.attempt &&
     job.stop !== STOP_AND_DISCARD
   );
+}
+
+/** Returns true if a stream may send no output now, because a lease on one of its pods has run out (R6.1-3). */
+export function awaitsLease({ want, fetches }: Job, now: Now): boolean {
+  return want.isStreamed === true && fetches.some(({ freshUntilUs }) => now.monoUs >= freshUntilUs);
 }
 
 /** Returns the queue position for a new job: behind all jobs that are running or have at least its priority. */

@@ -79,6 +79,8 @@ function createTrialJob({ node, now }: Step, number: number, model: string, vers
     budgetTokens: null,
     resultKey: null,
     pieces: null,
+    withheldFrom: null,
+    withheldResult: null,
     stop: STOP_AND_DISCARD,
   };
 }

@@ -303,7 +303,8 @@ function onConsentCheck(step: Step, body: bodies.PodCheck, envelope: Envelope): 
   watchClock(step, node.pods);
   if (from !== origin || !hasMemberType(node, from, 'compute')) return false;
   const checked = checkRunningUse(node, node.pods, now, body, origin);
-  if (checked !== null) reply(step, envelope, kinds.POD_CHECKED, checked);
+  if (checked !== null)
+    reply(step, envelope, kinds.POD_CHECKED, { askedUs: body.askedUs, refusal: checked.refusal });
   return true;
 }
 

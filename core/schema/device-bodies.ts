@@ -18,6 +18,7 @@ import {
   text,
   upTo,
   type Of,
+  type Shape,
   type WithOptional,
 } from '../kernel/shape.ts';
 import { reasonShape } from '../wording/reason-shape.ts';
@@ -60,7 +61,7 @@ export const inferBody = record({
   pieceUs: trailingField(integer),
 });
 /** The accelerator's one answer to each INFER, also after a CANCEL. */
-export const inferredBody = record({
+const inferredFields = record({
   /** The whole output, including all that pieces have carried. Null if the job failed. */
   answer: optional(ref),
   generatedTokens: integer,
@@ -110,7 +111,8 @@ export type Infer = WithOptional<
   Of<typeof inferBody>,
   'isStreamed' | 'timeLeftUs' | 'budgetTokens' | 'resultKey' | 'pieceUs'
 >;
-export type Inferred = WithOptional<Of<typeof inferredBody>, 'promptTokens' | 'failure' | 'waitedUs'>;
+export type Inferred = WithOptional<Of<typeof inferredFields>, 'promptTokens' | 'failure' | 'waitedUs'>;
+export const inferredBody: Shape<Inferred> = inferredFields;
 export type Sign = Readonly<Of<typeof signBody>>;
 export type Signed = Readonly<Of<typeof signedBody>>;
 export type Dial = Readonly<Of<typeof dialBody>>;

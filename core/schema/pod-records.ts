@@ -220,10 +220,13 @@ export const podCheckBody = record({
   use: upTo(USES.length - 1),
   plan: text(128),
   region: name,
+  /** The sender's monotonic time. The reply repeats it, because a lease is timed from the request (R6.1-3). */
+  askedUs: integer,
 });
 export type PodCheck = Readonly<Of<typeof podCheckBody>>;
 /** `refusal` says why the use is no longer allowed, and is null if it still is. */
 export const podCheckedBody = record({
+  askedUs: integer,
   refusal: optional(record({ code: upTo(ERROR_CODES.length - 1), detail: reasonShape(256) })),
 });
 export type PodChecked = Readonly<Of<typeof podCheckedBody>>;

@@ -57,8 +57,10 @@ export interface RequestOrigin {
   readonly n: number;
 }
 
+type PodUse = Omit<PodCheck, 'askedUs'>;
+
 /** Returns the effective reader. A compute node reads on behalf of the proposer in the permission. */
-function readerOf(node: Node, { use, permission }: PodCheck, origin: Peer): Peer {
+function readerOf(node: Node, { use, permission }: PodUse, origin: Peer): Peer {
   // A node knows its own type even when it is not in a cluster.
   const isCompute =
     origin === node.self ? hasType(node.config.manifest, 'compute') : hasMemberType(node, origin, 'compute');
@@ -71,7 +73,7 @@ function checkUse(
   node: Node,
   now: Now,
   entry: PodEntry | undefined,
-  read: PodCheck,
+  read: PodUse,
   origin: Peer,
   isCounted: boolean,
 ): UseVerdict {
@@ -118,7 +120,7 @@ export function checkRunningUse(
   now: Now,
   check: PodCheck,
   origin: Peer,
-): PodChecked | null {
+): Pick<PodChecked, 'refusal'> | null {
   const entry = pods.entries.get(podIdOf(node.pure, check.owner, check.number));
   const denial = lockError(checkUse(node, now, entry, check, origin, true));
   if (denial !== null) return { refusal: denial };

@@ -16,6 +16,9 @@ export const REPAIR_US = 60_000_000;
 /** The same for usage records, which anti-entropy includes only once they are two minutes old. */
 export const SLOW_REPAIR_US = 300_000_000;
 
+/** The longest pause of a node or a link that a stream must survive (R5.3-5). */
+export const PAUSE_US = 30_000_000;
+
 /** The worst lasting link that counts as a home connection instead of a fault: 5 Mbit/s, and 75 ms more each way. */
 export const HOME_LINK = { leastBytesPerSecond: 625_000, mostDelayUs: 75_000 } as const;
 

@@ -83,9 +83,9 @@ export class StreamRelayCheck extends InternalCheck {
       if (request === null) continue;
       const duties =
         job !== undefined
-          ? this.dutiesToModel(job, expectBody(envelope, PIECE))
+          ? this.dutiesToModel(world, machine, job, expectBody(envelope, PIECE))
           : kind === RESEND || kind === CANCEL
-            ? this.dutiesToCaller(machine, envelope)
+            ? this.dutiesToCaller(world, machine, envelope)
             : this.dutiesToCallee(world, machine, envelope, call);
       this.checked += duties.length;
       if (duties.length > 0) this.steps.push({ event: world.events, machine, request, duties });
@@ -125,14 +125,18 @@ export class StreamRelayCheck extends InternalCheck {
     );
   }
 
-  private dutiesToModel(job: Job, { index }: Piece): Duty[] {
+  private dutiesToModel(world: World, machine: Machine, job: Job, { index }: Piece): Duty[] {
     let pieces = this.produced.get(job);
     if (pieces === undefined) this.produced.set(job, (pieces = new IndexSet()));
     pieces.add(index);
-    return [[PIECE, job.asker, index]];
+    return isWithheld(world, machine, job) ? [] : [[PIECE, job.asker, index]];
   }
 
-  private dutiesToCaller(machine: Machine, envelope: Envelope<typeof CANCEL | typeof RESEND>): Duty[] {
+  private dutiesToCaller(
+    world: World,
+    machine: Machine,
+    envelope: Envelope<typeof CANCEL | typeof RESEND>,
+  ): Duty[] {
     const { kind, from, origin, n, attempt, body } = envelope;
     const isAbandoned = kind === CANCEL && body.isAbandoned === true;
     const refusal: Duty[] = [[REFUSED, from]];
@@ -146,7 +150,7 @@ export class StreamRelayCheck extends InternalCheck {
     );
     if (job !== undefined && kind === RESEND) {
       const { index } = body;
-      const pieces = this.produced.get(job);
+      const pieces = isWithheld(world, machine, job) ? undefined : this.produced.get(job);
       return pieces?.has(index) === true && index >= pieces.size - WINDOW ? [[PIECE, from, index]] : [];
     }
     if (job !== undefined) {
@@ -157,6 +161,8 @@ export class StreamRelayCheck extends InternalCheck {
       (one) => one.asker === from && one.askerAttempt === attempt,
     );
     if (search === undefined || search.held !== null) return [];
+    // An abandoned request returns to the bridge from which it was taken over.
+    if (isAbandoned && search.formerCaller !== null) return [];
     // A request that waits for a lookup, or for a place in a peering, has no next hop.
     if (search.isFinding || search.attempt === 0) return kind === CANCEL ? refusal : [];
     if (kind === CANCEL) this.cancelled.add(search);
@@ -195,6 +201,14 @@ export class StreamRelayCheck extends InternalCheck {
       duties.push([RESEND, source, indexes.firstMissing]);
     return duties;
   }
+}
+
+/** Returns true for a stream that waits for a lease. `uses-stopped` checks its output. */
+function isWithheld({ stepper }: World, machine: Machine, { withheldFrom, fetches }: Job): boolean {
+  return (
+    withheldFrom !== null ||
+    fetches.some(({ freshUntilUs }) => stepper.clockOf(machine).monoUs >= freshUntilUs)
+  );
 }
 
 /** Returns the search that awaits this reply, or has suspended its attempt. */

@@ -1,18 +1,21 @@
 import {
+  ANSWER,
   CANCEL,
   INFER,
   INFERRED,
+  PIECE,
   POD_CHECK,
   POD_CHECKED,
   REFUSED,
   RUN,
 } from '../../../../core/schema/kinds.ts';
+import type { Envelope } from '../../../../core/kernel/envelope.ts';
 import type { Refused } from '../../../../core/schema/request-bodies.ts';
 import type { PodCheck, PodChecked } from '../../../../core/schema/pod-records.ts';
 import { codeOf } from '../../../../core/wording/reason.ts';
 import type { Machine } from '../../../world/machine.ts';
 import type { World } from '../../../world/world.ts';
-import { ALWAYS } from '../../fault-model/limits.ts';
+import { ALWAYS, PAUSE_US } from '../../fault-model/limits.ts';
 import { Guarantee, type Handled, type Sent } from '../../support/invariant.ts';
 import { LATE_US, parameterRangesOf, isHonest, SECOND_US } from '../../support/node-conditions.ts';
 import { PerBoot } from '../../support/per-boot.ts';
@@ -26,12 +29,17 @@ import { mayBeExpired } from '../../fault-model/replicas.ts';
 
 /** When the consent for one pod of a running job was last queried and confirmed, on the node's monotonic clock. */
 interface PodUse {
+  readonly job: string;
   askedUs: number;
-  /** The last confirmation that arrived. `acceptedUs` is the last one that the node certainly accepted. */
+  /** The time of the last query that was confirmed. `acceptedUs` counts only the replies that the node certainly accepted. */
   confirmedUs: number;
   acceptedUs: number;
   isRefused: boolean;
+  readonly isStreamed: boolean;
 }
+
+/** A stream may outlast its lease by a pause, and by the time that connections need to recover from it. */
+const STREAM_GRACE_US = PAUSE_US + 5 * SECOND_US;
 
 /** Checks the consent queries of jobs that run on pod data, and the hosts' replies (R6.2-4). */
 export class RunningJobsCheck extends Guarantee {
@@ -39,14 +47,16 @@ export class RunningJobsCheck extends Guarantee {
   readonly holds = ALWAYS;
   override readonly subject = 'pods';
   readonly promise =
-    'a job that runs on pod data stops if its consent has ended, its pod is gone, or no host has confirmed the consent for one lease; valid consent is never reported as ended';
+    'a job that runs on pod data stops if its consent has ended, its pod is gone, or no host has confirmed the consent for one lease; a stream may then wait, but sends nothing; valid consent is never reported as ended';
   readonly watches = {
-    sent: [INFER, CANCEL, REFUSED, POD_CHECK, POD_CHECKED],
+    sent: [INFER, CANCEL, REFUSED, POD_CHECK, POD_CHECKED, PIECE, ANSWER],
     handled: [RUN, INFERRED, POD_CHECK, POD_CHECKED],
     ticks: true,
   } as const;
   /** The pods of each running job, by boot number and job number. */
   private readonly jobs = new PerBoot(() => new Map<string, PodUse[]>());
+  /** The pods of each stream whose answer has not been sent, by prompt. */
+  private readonly streams = new PerBoot(() => new Map<string, PodUse[]>());
   /** The number of pods of each job that has more than one, by prompt. */
   private readonly podCounts = new Map<string, number>();
   /** The query that a host is answering. */
@@ -70,29 +80,30 @@ export class RunningJobsCheck extends Guarantee {
     const machine = world.machines[to];
     const jobs = this.jobs.of(machine);
     const job = `${originBoot} ${n}`;
-    const uses = jobs.get(job);
-    if (uses === undefined) return;
+    const running = jobs.get(job);
     if (kind === INFERRED) {
-      this.checkRunning(world, machine, uses);
+      if (running !== undefined) this.checkRunning(world, machine, running);
       jobs.delete(job);
       return;
     }
+    // A stream's result may wait for a confirmation after its job has ended.
+    const uses = running ?? [...this.streams.of(machine).values()].find(([first]) => first.job === job);
+    if (uses === undefined) return;
     const use = uses.at(attempt);
     if (use === undefined) return;
     if (body.refusal !== null) use.isRefused ||= knowsAlive(machine, from);
     else {
-      use.confirmedUs = world.stepper.clockOf(machine).monoUs;
-      if (knowsAlive(machine, from)) use.acceptedUs = use.confirmedUs;
+      use.confirmedUs = Math.max(use.confirmedUs, body.askedUs);
+      if (knowsAlive(machine, from)) use.acceptedUs = Math.max(use.acceptedUs, body.askedUs);
     }
   }
 
-  override onSent(
-    world: World,
-    { kind, from, to, originBoot, n, attempt, body }: Sent<RunningJobsCheck>,
-  ): void {
+  override onSent(world: World, envelope: Sent<RunningJobsCheck>): void {
+    const { kind, from, to, originBoot, n, attempt, body } = envelope;
     const { events, machines, podOwners } = world;
     const machine = machines[from];
     if (podOwners.pods.length === 0 || machine?.adversary !== null) return;
+    if (kind === PIECE || kind === ANSWER) return this.checkOutput(world, machine, envelope);
     const jobs = this.jobs.of(machine);
     const job = `${originBoot} ${n}`;
     const uses = jobs.get(job);
@@ -102,11 +113,18 @@ export class RunningJobsCheck extends Guarantee {
     else if (kind === INFER) {
       const { prompt, contexts } = body;
       if (contexts.length === 0) return;
-      const fresh = { askedUs: monoUs, confirmedUs: monoUs, acceptedUs: monoUs, isRefused: false };
-      jobs.set(
+      const isStreamed = body.isStreamed === true;
+      const fresh = {
         job,
-        Array.from({ length: this.podCounts.get(prompt.hash) ?? 1 }, () => ({ ...fresh })),
-      );
+        askedUs: monoUs,
+        confirmedUs: monoUs,
+        acceptedUs: monoUs,
+        isRefused: false,
+        isStreamed,
+      };
+      const begun = Array.from({ length: this.podCounts.get(prompt.hash) ?? 1 }, () => ({ ...fresh }));
+      jobs.set(job, begun);
+      if (isStreamed) this.streams.of(machine).set(prompt.hash, begun);
     } else if (kind === POD_CHECK) {
       if (uses?.[attempt] !== undefined) uses[attempt].askedUs = monoUs;
     } else if (to < 0 && uses !== undefined) {
@@ -137,9 +155,23 @@ export class RunningJobsCheck extends Guarantee {
       if (use.isRefused) report('after a host has refused the use');
       if (!isHonest(machine) || isLate) continue;
       if (monoUs > use.askedUs + LATE_US) report('without querying the consent');
-      if (monoUs > use.confirmedUs + Math.max(podLeaseUs, silenceUs) + SECOND_US)
+      const graceUs = use.isStreamed ? STREAM_GRACE_US + silenceUs : 0;
+      if (monoUs > use.confirmedUs + Math.max(podLeaseUs, silenceUs) + graceUs + SECOND_US)
         report('although no host has confirmed the consent for a lease');
     }
+  }
+
+  /** Checks the output that a compute node sends to a gateway. A repeated answer has already been exported. */
+  private checkOutput(world: World, machine: Machine, envelope: Envelope): void {
+    const streams = this.streams.of(machine);
+    if (streams.size === 0 || envelope.to >= world.machines.length) return;
+    const prompt = world.users.requestOf(envelope)?.want.prompt.hash ?? '';
+    const uses = streams.get(prompt) ?? [];
+    if (envelope.kind === ANSWER) streams.delete(prompt);
+    const [, { podLeaseUs, silenceUs }] = parameterRangesOf(world);
+    const oldestUs = world.stepper.clockOf(machine).monoUs - Math.max(podLeaseUs, silenceUs);
+    if (uses.some(({ confirmedUs }) => confirmedUs < oldestUs))
+      this.violate(world, `${machine.spec.name} streams output from pod data without a lease`);
   }
 
   private checkTimeout(world: World, machine: Machine, { detail }: Refused): void {

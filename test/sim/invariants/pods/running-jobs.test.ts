@@ -2,6 +2,7 @@ import { expect } from 'chai';
 import * as kinds from '../../../../core/schema/kinds.ts';
 import { testEnvelope, type TestEnvelope } from '../../../support/test-envelope.ts';
 import { withPodUsers } from '../../support/pod-scenario.ts';
+import { tinyScenario } from '../../support/tiny-scenario.ts';
 import { ACCELERATOR } from '../../../../core/kernel/peers.ts';
 import { Lineage } from '../../../../sim/checks/lineage.ts';
 import { unconfirmedWithdrawals } from '../../../../sim/checks/unmet-pods.ts';
@@ -32,7 +33,7 @@ describe('invariants for jobs that use pods', () => {
     const run = (forUs: number, refusal: object | null, isStopped = false): string => {
       const invariant = new RunningJobsCheck(new Lineage());
       invariant.onSent(world, say(kinds.INFER, WORKER, ACCELERATOR, { prompt: {}, contexts: [{}] }));
-      invariant.onHandled(world, say(kinds.POD_CHECKED, HOST, WORKER, { refusal }));
+      invariant.onHandled(world, say(kinds.POD_CHECKED, HOST, WORKER, { refusal, askedUs: 0 }));
       if (isStopped) invariant.onSent(world, say(kinds.CANCEL, WORKER, ACCELERATOR));
       world.nowUs += forUs;
       invariant.onTick(world);
@@ -41,6 +42,26 @@ describe('invariants for jobs that use pods', () => {
     expect([run(1_000_000, null), run(0, {}, true)]).to.deep.equal(['', '']);
     expect(run(0, {})).to.include('after a host has refused');
     expect(run(20_000_000, null)).to.match(/without querying.*no host has confirmed/);
+  });
+
+  it('uses-stopped lets a stream wait for its lease, and detects output without one', () => {
+    ({ world } = simulate(withPodUsers({}, { durationUs: 20_000_000, workloads: tinyScenario().workloads })));
+    const [request] = world.users.requests;
+    const invariant = new RunningJobsCheck(new Lineage());
+    const infer = { prompt: request.want.prompt, contexts: [{}], isStreamed: true };
+    const piece = testEnvelope({
+      kind: kinds.PIECE,
+      from: WORKER,
+      to: HOST,
+      origin: request.user,
+      n: request.n,
+    });
+    invariant.onSent(world, say(kinds.INFER, WORKER, ACCELERATOR, infer));
+    invariant.onSent(world, piece);
+    expect(invariant.breaches).to.deep.equal([]);
+    world.nowUs += 20_000_000;
+    invariant.onSent(world, piece);
+    expect(invariant.breaches[0].what).to.include('without a lease');
   });
 
   it('uses-stopped detects a host that refuses valid consent or confirms expired consent', () => {
