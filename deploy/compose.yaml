@@ -20,8 +20,8 @@ services:
     image: watershed
     restart: unless-stopped
     init: true
-    # The node drains for up to 20 s (`drainTimeout` in node.yaml), and then stops within 5 s.
-    stop_grace_period: 30s
+    # The node drains for up to 10 min (`drainTimeout` in node.yaml), and then stops within 5 s.
+    stop_grace_period: 610s
     ports:
       - '7400:7400' # other nodes
       - '7443:7443' # users and operators

@@ -66,7 +66,7 @@ export function addNodeCommands(program: CliCommand): void {
     .add(
       'start',
       'Run a node in the foreground',
-      'With options, it first creates the node, and joins or founds a cluster. It logs JSON lines to stdout. SIGTERM or Ctrl-C stops it once its open requests have finished, after 20 s at most. SIGHUP reloads certificate files.',
+      'With options, it first creates the node, and joins or founds a cluster. It logs JSON lines to stdout. SIGTERM or Ctrl-C stops it once its open requests have finished, after 10 minutes at most. A second signal ends the wait. SIGHUP reloads certificate files.',
     )
     .argument('<dir>', "the node's folder")
     .addOption(

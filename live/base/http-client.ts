@@ -225,6 +225,8 @@ export interface Answer {
 export interface ExchangeOptions {
   /** Idle timeout. */
   readonly silentMs: number;
+  /** Idle timeout once the body has begun to arrive. The default is `silentMs`. */
+  readonly bodySilentMs?: number;
   /** Size limit of the response body. */
   readonly maxBytes?: number;
   /** Receives the body of a successful response as it arrives. */
@@ -258,7 +260,7 @@ const MIN_UPLOAD_RATE = 16;
 export async function exchange(
   url: string,
   request: Omit<RequestInit, 'body' | 'signal' | 'headers'> & Omit<ClientRequest, 'signal'>,
-  { silentMs, maxBytes = Infinity, onData, signal }: ExchangeOptions,
+  { silentMs, bodySilentMs = silentMs, maxBytes = Infinity, onData, signal }: ExchangeOptions,
 ): Promise<Answer> {
   const silence = new AbortController();
   const waitFor = (ms: number): NodeJS.Timeout =>
@@ -280,7 +282,7 @@ export async function exchange(
     const { ok, status, statusText, headers, body } = await clientFetch(url, init, silentMs);
     const bytes = await readReply(body, maxBytes, (piece) => {
       clearTimeout(timer);
-      timer = waitFor(silentMs);
+      timer = waitFor(bodySilentMs);
       if (ok) onData?.(piece);
     });
     return { ok, status, statusText, headers, bytes };

@@ -81,6 +81,8 @@ export interface Call {
   readonly isRefusalCached?: boolean;
   /** Receives the response's body as it arrives. Returns true if the data so far rules out a retry. */
   readonly onData?: (data: Uint8Array) => boolean;
+  /** The longest pause to allow for once the body has begun to arrive, if that is longer than `waitMs`. */
+  readonly pauseMs?: number;
   /** Returns the refusal at the end of a response with status 200, or null. */
   readonly findRefusal?: (body: Uint8Array) => Uint8Array | null;
   /** Cancels the call, which then rejects with the signal's reason. */
@@ -260,7 +262,12 @@ export class GatewayCalls {
     } = await send(
       url,
       `${url}${target}`,
-      { silentMs: waitMs + ROUND_TRIP_MS, onData: call.onData, signal: call.signal },
+      {
+        silentMs: waitMs + ROUND_TRIP_MS,
+        bodySilentMs: Math.max(waitMs, call.pauseMs ?? 0) + ROUND_TRIP_MS,
+        onData: call.onData,
+        signal: call.signal,
+      },
       {
         method: call.method,
         headers,

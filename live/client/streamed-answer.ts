@@ -1,4 +1,5 @@
 /** Reads the response of `POST /v1/ask` with `stream: true`: JSON lines with pieces of text, and then the outcome. */
+import { STREAM_STALL_US } from '../../core/schema/request-spec.ts';
 import { fieldsOf, parseJson } from '../base/json-shape.ts';
 import type { Call, GatewayCalls } from './gateway-calls.ts';
 
@@ -27,7 +28,9 @@ export async function askStreamed(
   };
   const findRefusal = (body: Uint8Array): Uint8Array | null =>
     'answer' in parseLine(lastLineOf(body)) ? null : lastLineOf(body);
-  return parseLine(lastLineOf(await calls.ask({ ...call, onData, findRefusal })));
+  return parseLine(
+    lastLineOf(await calls.ask({ ...call, onData, findRefusal, pauseMs: STREAM_STALL_US / 1_000 })),
+  );
 }
 
 function lastLineOf(body: Uint8Array): Uint8Array {

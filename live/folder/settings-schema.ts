@@ -166,6 +166,6 @@ export const settingsSchema = mapField('a node', {
     'at least 500kbit/s',
   ).optional(),
   journals: sizeField('disk space for journals').default(64e6),
-  drainTimeout: durationField('the wait for open requests', 0, 3_600e6, 'at most 1h').default(20e6),
+  drainTimeout: durationField('the wait for open requests', 0, 3_600e6, 'at most 1h').default(600e6),
   logLevel: choiceField('the least severe level that is logged', ['info', 'warn', 'error']).default('info'),
 });

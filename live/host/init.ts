@@ -138,7 +138,7 @@ ${section(
 
 # uploadRate: 4Mbit/s # limit for files and models; the default is no limit
 # journals: 64MB # disk space for replayable journals; 0B disables them
-# drainTimeout: 20s # how long open requests may take after SIGTERM
+# drainTimeout: 10min # how long open requests may take after SIGTERM
 # logLevel: info # or warn or error
 `;
 }

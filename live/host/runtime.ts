@@ -1,11 +1,11 @@
 /** Runs a node with its HTTP routes, console and log, for both `watershed node start` and `watershed live`. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Logger } from 'pino';
-import { apiKeysIn } from '../../core/economy/api-keys/key-status.ts';
-import { hasUnstoredCounts } from '../../core/economy/api-keys/state.ts';
 import { isDrained } from '../../core/joining/leaving.ts';
 import type { Envelope } from '../../core/kernel/envelope.ts';
+import { CleanStop, hasUnstoredState, STOP_POLL_US, STORE_POLLS } from '../../core/node/clean-stop.ts';
 import {
+  ANSWER,
   DRAIN,
   NOTE_EXPIRED,
   NOTE_POD_ABSENCE,
@@ -39,10 +39,6 @@ import { routeVouches } from './vouching.ts';
 import { codeOf, explain } from '../../core/wording/reason.ts';
 import type { ScrubEvents } from '../devices/folder-scrub.ts';
 import { checkCopy, checkRecoverable, Recovery } from './recovery.ts';
-
-const DRAIN_POLL_MS = 50;
-/** The longest wait for the last token counts, which a node that has failed never stores. */
-const STORE_COUNTS_MS = 1_000;
 
 export interface RuntimeEvents {
   readonly scrub?: ScrubEvents;
@@ -198,14 +194,19 @@ export class NodeRuntime {
     const endMs = performance.now() + withinMs;
     live.isDraining = true;
     this.console.ask(DRAIN, {}, () => true);
-    // The pauses give the core time to process the command, and the last responses time to be sent.
-    let wasDrained = false;
+    const stop = new CleanStop();
     while (performance.now() < endMs && signal?.aborted !== true) {
-      await sleep(DRAIN_POLL_MS);
-      if (wasDrained && isDrained(live.driver.node)) return true;
-      wasDrained = isDrained(live.driver.node);
+      await sleep(STOP_POLL_US / 1_000);
+      const action = stop.poll(live.driver.node);
+      if (action === 'store') this.console.ask(DRAIN, {}, () => true);
+      else if (action === 'stop' && !this.isSendingAnswers) return true;
     }
     return isDrained(live.driver.node);
+  }
+
+  /** True while the bytes of an answer that the core has sent are still on their way to a node or a user. */
+  private get isSendingAnswers(): boolean {
+    return this.live.transport.carrier.grants.isServing(ANSWER) || this.users?.isFlushing === true;
   }
 
   async stop(): Promise<void> {
@@ -218,11 +219,9 @@ export class NodeRuntime {
 
   /** Stores the token counts of API keys, also if no drain came before the stop, as under `watershed live`. */
   private async storeCounts(): Promise<void> {
-    const keys = apiKeysIn(this.live.driver.node);
-    const endMs = performance.now() + STORE_COUNTS_MS;
-    while (keys !== null && hasUnstoredCounts(keys) && performance.now() < endMs) {
+    for (let polls = 0; polls < STORE_POLLS && hasUnstoredState(this.live.driver.node); polls++) {
       this.console.ask(DRAIN, {}, () => true);
-      await sleep(DRAIN_POLL_MS);
+      await sleep(STOP_POLL_US / 1_000);
     }
   }
 

@@ -2,12 +2,15 @@
 import { randomBytes } from 'node:crypto';
 import type { Envelope } from '../../core/kernel/envelope.ts';
 import type { Ref } from '../../core/kernel/shape.ts';
+import { TRANSFERRING } from '../../core/schema/kinds.ts';
 import { MIN_BYTES_PER_MS } from '../base/minimum-rate.ts';
 
 const TOKEN_BYTES = 16;
 const TOKEN = /^[0-9a-f]{32}$/;
 /** Longer than the default timeout for a chunk request. */
 const GRANT_MS = 120_000;
+/** A download that has not begun or made progress for this long is not waited for. */
+const IDLE_MS = 5_000;
 /** The oldest tokens are evicted. */
 const MAX_GRANTS = 4_096;
 /** A token allows downloading this multiple of the blob's size, so that interrupted downloads can resume. */
@@ -59,6 +62,14 @@ export class ContentGrants {
     this.grants.delete(token);
     this.grants.set(token, grant);
     return grant;
+  }
+
+  /** Returns true if a blob of this kind of message was recently offered, or its download has recently made progress. */
+  isServing(kind: number): boolean {
+    const activeUntilMs = performance.now() - IDLE_MS + GRANT_MS;
+    for (const { report, untilMs } of this.grants.values())
+      if (report?.kind === TRANSFERRING && report.body.kind === kind && untilMs > activeUntilMs) return true;
+    return false;
   }
 
   spend(token: string, bytes: number): void {

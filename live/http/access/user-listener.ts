@@ -8,6 +8,7 @@ import {
   type IncomingMessage,
   type RequestListener,
   type Server,
+  type ServerResponse,
 } from 'node:http';
 import { createServer as createHttpsServer, Server as HttpsServer } from 'node:https';
 import { BlockList, createServer, isIPv6, type AddressInfo, type Socket } from 'node:net';
@@ -69,6 +70,7 @@ export class UserListener {
   private readonly live: LiveNode;
   private readonly log: Logger;
   private readonly server: Server;
+  private readonly responses = new Set<ServerResponse>();
   private readonly sockets = new Set<Socket>();
   private readonly timer: NodeJS.Timeout;
   private warnedMs = 0;
@@ -101,6 +103,7 @@ export class UserListener {
     this.log = log;
     const serve: RequestListener = (request, response) => {
       listeners.set(request, this);
+      this.responses.add(response.once('close', () => this.responses.delete(response)));
       requireProgress(request, response);
       requireReading(request, response);
       live.handler(request, response);
@@ -130,6 +133,13 @@ export class UserListener {
   /** True if requests need no key. This is a property of the port, and never depends on the caller's address. */
   get isAnonymous(): boolean {
     return this.live.config.launch !== undefined;
+  }
+
+  /** True while a complete response has yet to be handed to the operating system. */
+  get isFlushing(): boolean {
+    return [...this.responses].some(
+      ({ writableEnded, writableFinished }) => writableEnded && !writableFinished,
+    );
   }
 
   get site(): Site {

@@ -47,7 +47,7 @@ describe('node init and node.yaml', function () {
       .replace(/^# (?=\w+:( |$)|  )/gm, '')
       .replace(/^ {2}# (?=acme)/gm, '  ');
     const settings = parseSettings(text, '/srv/b');
-    expect(settings).to.include({ name: '007', drainTimeout: 20e6 });
+    expect(settings).to.include({ name: '007', drainTimeout: 600e6 });
     expect(addressOf(settings)).to.equal('https://[2001:db8::1]:1');
     expect(Object.keys(settings.models)).to.have.length(5);
     expect(settings.upstreams[0]!.apiKeyFile).to.equal('/srv/b/upstream.key');
