@@ -1,8 +1,8 @@
 # yaml-language-server: $schema=./scenario.schema.json
 #
 # Users in France and Germany ask for streamed answers. Some cancel, and a few send prompts that are too long. France has no
-# large model, so those streams cross two bridges. When the link between the clusters is cut, the streams on it end with an
-# error and are not retried.
+# large model, so those streams cross two bridges. The link between the clusters is cut for longer than a stream waits, so
+# the streams on it end with an error and are not retried.
 
 scenario: streaming
 about: Streamed answers, cancellations and invalid requests in two clusters, with a network partition in mid-stream.
@@ -41,7 +41,7 @@ users:
 
 faults:
   - at: 1min
-    for: 15s
+    for: 45s
     cut: { between: [france, germany] }
 
 expect:

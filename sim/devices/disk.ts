@@ -27,6 +27,7 @@ import { activeFaults } from '../base/active-faults.ts';
 import type { ArmedFault } from '../faults/fault-handler.ts';
 import type { ModelCatalogue } from '../base/model-catalogue.ts';
 import type { Machine } from '../world/machine.ts';
+import type { CrashPoint } from '../scenario/faults/resolved-node-faults.ts';
 import type { World } from '../world/world.ts';
 import { archiveWrites, reopenArchive } from './archive.ts';
 import type { DeviceAnswer } from './device-answer.ts';
@@ -413,7 +414,7 @@ function countContents(disk: SimulatedDisk, record: DiskRecord | null, by: 1 | -
 const readContents = refReaderOf(diskRecordShape as Shape)!;
 
 /** Crashes the node and returns true if a fault is waiting for this crash point. Each such fault fires once. */
-export function hitsCrashPoint(world: World, machine: Machine, point: 'before-sync' | 'before-ack'): boolean {
+export function hitsCrashPoint(world: World, machine: Machine, point: CrashPoint): boolean {
   const trap = activeFaults(machine, 'crash').find(({ fault }) => fault.point === point);
   if (trap === undefined) return false;
   trap.affected++;

@@ -29,7 +29,7 @@ import type { ResolvedOrder, ResolvedScenario, ResolvedSwarm } from '../scenario
 import { drawPodAbsences } from './pods/long-absences.ts';
 import { drawTargetedPodFaults } from './pods/targeted-faults.ts';
 import { drawSlowTransfers } from './pods/transfers.ts';
-import { drawMaintenance } from './membership/maintenance.ts';
+import { drawSupplies } from './membership/maintenance.ts';
 import { drawMissedRenewal } from './membership/missed-renewals.ts';
 import { drawRestartLoop } from './membership/restart-loops.ts';
 import { drawTesters } from './membership/testers.ts';
@@ -112,7 +112,7 @@ export function addMembershipEpisodes(
   { seed, profile, window, schedule }: Draft,
 ): void {
   schedule.add(drawAbsence(scenario, window, seed));
-  schedule.add(drawMaintenance(scenario, window, seed));
+  schedule.add({ orders: drawSupplies(scenario, window, seed) });
   schedule.add({ orders: drawTesters(scenario, window, seed) });
   const demotions = drawDemotions(scenario, window, seed);
   if (schedule.add({ orders: demotions }))

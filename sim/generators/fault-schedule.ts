@@ -69,6 +69,8 @@ import { withOutdatedTicket } from './membership/outdated-tickets.ts';
 import { drawBacklog, drawDeepQueues, drawFlood } from './workload/backlogs.ts';
 import { drawLongRequests } from './workload/long-requests.ts';
 import { drawStreamFaults } from './workload/stream-faults.ts';
+import { drawStreamPauses } from './workload/stream-pauses.ts';
+import { drawCleanRestarts } from './membership/maintenance.ts';
 
 export type { FaultKind, MaliciousRole };
 
@@ -182,6 +184,15 @@ export function drawFaultSchedule(loaded: ResolvedScenario, seed: number): Storm
   // Answers are due despite missing paths or degraded hosts only while nothing else disturbs the cluster.
   const staysSettled = isDegraded || (isQuiet && homeFaults.length > 0);
 
+  const habits = drawProfileHabits(withExtraPods(scenario, morePods), draft);
+  const hasStreams = scenario.workloads.some(({ streaming }) => streaming !== undefined);
+  if (
+    uses(profile, 'requests', 'billing', 'pods') &&
+    !staysSettled &&
+    (hasStreams || habits.streaming !== undefined)
+  )
+    schedule.add({ faults: drawStreamPauses(varied, window, seed) });
+
   const most = Math.min(
     window.most,
     mostFaults - schedule.faults.length,
@@ -216,6 +227,12 @@ export function drawFaultSchedule(loaded: ResolvedScenario, seed: number): Storm
   // A scenario file cannot express faults that start after the end of the run.
   schedule.add({ faults: planned.faults.filter(({ atUs }) => atUs < setup.durationUs) });
   if (uses(profile, 'membership') && !staysSettled) addMembershipEpisodes(varied, draft);
+  if (
+    uses(profile, 'membership', 'requests', 'billing', 'pods') &&
+    !staysSettled &&
+    !replacesPodHost(profile, seed)
+  )
+    for (const restart of drawCleanRestarts(varied, window, seed)) schedule.add(restart);
 
   const scripted = [scripts.malice ?? [], planned.malice].find(({ length }) => length > 0);
   const governed = { ...voters, ...withVotingBodies(voters, voting.deciding ?? {}) };
@@ -238,7 +255,7 @@ export function drawFaultSchedule(loaded: ResolvedScenario, seed: number): Storm
     ...sharing,
     morePods,
     ...transfers,
-    ...drawProfileHabits(withExtraPods(scenario, morePods), draft),
+    ...habits,
     ...longRequests,
     ...(isQuiet && !profile.isLong && queues.room === undefined ? drawDeepQueues(varied, seed) : {}),
     ...backlog,
@@ -257,7 +274,6 @@ export function drawFaultSchedule(loaded: ResolvedScenario, seed: number): Storm
       ...money.parameters,
     },
   };
-  const hasStreams = scenario.workloads.some(({ streaming }) => streaming !== undefined);
   if (isStrained && (hasStreams || (feature !== null && faultSchedule.streaming !== undefined)))
     schedule.add({ faults: drawStreamFaults(varied, window, seed) });
   const boarded = withBoards(voters, window, profile, faultSchedule);

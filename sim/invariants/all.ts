@@ -40,6 +40,7 @@ import { PodTransferTimeoutCheck } from './pods/replication/transfer-timeouts.ts
 import { DeletionProtocolCheck } from './pods/policy/deletion-protocol.ts';
 import { CancellationCheck } from './requests/cancellation.ts';
 import { StreamRelayCheck } from './requests/stream-relay.ts';
+import { StreamSurvivalCheck } from './requests/stream-survival.ts';
 import { StreamOrderCheck } from './requests/stream-order.ts';
 import { RejectedWritesCheck } from './pods/replication/rejected-writes.ts';
 import { WriteDurabilityCheck } from './pods/replication/write-durability.ts';
@@ -151,6 +152,7 @@ const CLASSES = [
   AgentPlanExecutionCheck,
   DeadlinesCheck,
   StreamOrderCheck,
+  StreamSurvivalCheck,
   StreamRelayCheck,
   CancellationCheck,
   SpareCapacityCheck,

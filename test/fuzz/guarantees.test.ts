@@ -20,7 +20,7 @@ const ASSIGNED: Readonly<Record<string, readonly string[]>> = {
     'tester-isolated',
     'demotion-honoured',
   ],
-  streaming: ['streams-whole', 'cancels-obeyed'],
+  streaming: ['streams-whole', 'streams-survive', 'cancels-obeyed'],
   'signed-boards': ['boards-signed', 'signatures-spread', 'removals-delivered', 'capacity-used'],
   'one-script': ['shares-fair'],
   'captured-vouchers': ['quarantine-holds', 'trust-earned'],

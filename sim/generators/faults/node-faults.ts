@@ -1,6 +1,6 @@
 import fc from 'fast-check';
 import type { FaultWithDuration } from '../../scenario/faults/resolved-faults.ts';
-import { CRASH_POINTS, type ResolvedNodeFault } from '../../scenario/faults/resolved-node-faults.ts';
+import { WRITE_POINTS, type ResolvedNodeFault } from '../../scenario/faults/resolved-node-faults.ts';
 import {
   momentOf,
   MS_US,
@@ -85,7 +85,7 @@ const crash: FaultGenerator = (targets) =>
     { weight: 2, arbitrary: onNodes(kind('crash'))(targets)! },
     {
       weight: 1,
-      arbitrary: onBoot(fc.constantFrom(...CRASH_POINTS).map((point) => ({ kind: 'crash', point })))(
+      arbitrary: onBoot(fc.constantFrom(...WRITE_POINTS).map((point) => ({ kind: 'crash', point })))(
         targets,
       )!,
     },

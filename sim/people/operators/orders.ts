@@ -1,4 +1,6 @@
 import type { Agreement } from '../../../core/peering/agreements.ts';
+import { STOP_POLL_US } from '../../../core/node/clean-stop.ts';
+import { CleanStops } from '../../faults/clean-stops.ts';
 import { DRAIN, POD_OVERRIDE, FIND_CLUSTERS, PEERING } from '../../../core/schema/kinds.ts';
 import { MODEL_ORDERS } from '../../../core/schema/model-bodies.ts';
 import type { Peer } from '../../../core/kernel/peers.ts';
@@ -51,6 +53,7 @@ export class Orders implements Actor {
   readonly accountChanges = new Map<number, AccountChange>();
   /** True if operators take any measure on an account or a pod. */
   readonly hasSanctions: boolean;
+  private readonly cleanStops = new CleanStops();
   private readonly world: World;
   private readonly tasks: readonly Task[];
   /** The holders of each task's vouchers. */
@@ -109,8 +112,7 @@ export class Orders implements Actor {
           else operators.leave(machine);
         return;
       case 'drain':
-        for (const machine of this.among(order.nodes, cluster)) operators.order(machine, DRAIN, {}, null);
-        return;
+        return this.drain(slot, this.among(order.nodes, cluster), isFirst);
       case 'supplyDocuments':
         // A node with a board always has its documents.
         if (world.boards !== null) return;
@@ -231,6 +233,13 @@ export class Orders implements Actor {
     return [...this.sanctions.values(), ...this.accountChanges.values()].filter(
       ({ account }) => account === person,
     );
+  }
+
+  private drain(slot: number, machines: readonly Machine[], isFirst: boolean): void {
+    const { world } = this;
+    if (isFirst) for (const machine of machines) world.operators.order(machine, DRAIN, {}, null);
+    const waiting = machines.filter((machine) => this.cleanStops.pollCrashPoint(world, machine));
+    if (waiting.length > 0) this.schedule(slot, world.nowUs + STOP_POLL_US);
   }
 
   private schedule(slot: number, atUs: number): void {

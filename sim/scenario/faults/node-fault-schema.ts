@@ -59,7 +59,7 @@ const driftField = (about: string) =>
 export const nodeFaultFields = {
   crash: nodesOrMap('Stops the nodes, which lose their memory. They restart when the fault ends.', {
     point: choiceField(
-      'Delays the crash until the next write: before its sync, or before its acknowledgement.',
+      'Delays the crash until the next write: before its sync, or before its acknowledgement. With `drained`, a node that gets a drain order stops cleanly, once its requests have ended.',
       CRASH_POINTS,
     ),
   }).optional(),

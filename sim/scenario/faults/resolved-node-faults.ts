@@ -5,12 +5,14 @@ interface OnNodes extends FaultWithDuration {
 }
 
 /** Points in a write at which a node can crash: before the sync, or after it but before the acknowledgement. */
-export const CRASH_POINTS = ['before-sync', 'before-ack'] as const;
-type CrashPoint = (typeof CRASH_POINTS)[number];
+export const WRITE_POINTS = ['before-sync', 'before-ack'] as const;
+/** `drained` is the moment at which a live node exits after a drain order. */
+export const CRASH_POINTS = [...WRITE_POINTS, 'drained'] as const;
+export type CrashPoint = (typeof CRASH_POINTS)[number];
 
 /** A fault on nodes. When it ends, its effect is undone and stopped nodes boot, unless another fault keeps them down. */
 export type ResolvedNodeFault =
-  /** Loses memory and unsynced writes. With `point`, the node crashes once, at the next write that reaches that point. */
+  /** Loses memory and unsynced writes. With `point`, the node crashes once, when it next reaches that point. */
   | ({ readonly kind: 'crash'; readonly point?: CrashPoint } & OnNodes)
   /** A crash that also erases the disk. The node keeps only its name and keys. */
   | ({ readonly kind: 'wipe' } & OnNodes)

@@ -30,6 +30,7 @@ function verdictOf(expectations: Partial<ResolvedExpectations>, changes: Partial
  */
 const IDLE = [
   'streams-whole',
+  'streams-survive',
   'streams-relayed',
   'cancels-obeyed',
   'canary-evidence',

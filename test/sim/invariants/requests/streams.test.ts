@@ -16,6 +16,9 @@ import { Lineage } from '../../../../sim/checks/lineage.ts';
 import { loadScenario } from '../../../../sim/run/load.ts';
 import { simulate, type Simulation } from '../../../../sim/run/simulate.ts';
 import { StreamRelayCheck } from '../../../../sim/invariants/requests/stream-relay.ts';
+import { StreamSurvivalCheck } from '../../../../sim/invariants/requests/stream-survival.ts';
+import { World } from '../../../../sim/world/world.ts';
+import { tinyScenario } from '../../support/tiny-scenario.ts';
 
 type Message = readonly [kind: number, body: unknown];
 
@@ -69,6 +72,31 @@ describe('the invariant streams-whole', () => {
   ];
   for (const [violation, ...messages] of BAD)
     it(`reports “${violation}”`, () => expect(check(...messages)).to.include(violation));
+});
+
+describe('the invariant streams-survive', () => {
+  /** Returns the violations if every stream of a run with this pause had ended with an error. */
+  function countViolations(seconds: number): number {
+    const tiny = tinyScenario();
+    const streaming = { streamedPpm: 1e6, cancelledPpm: 0, cancelWithinUs: 0, invalidPpm: 0 };
+    const invariant = new StreamSurvivalCheck(new Lineage());
+    const world = new World(
+      {
+        ...tiny,
+        workloads: [{ ...tiny.workloads[0], untilUs: 10e6, generatedTokens: [600, 600], streaming }],
+        faults: [{ kind: 'pause', atUs: 12e6, untilUs: 12e6 + seconds * 1e6, nodes: ['france/compute'] }],
+      },
+      { onSent: (_, envelope) => hasKind(envelope, [PIECE]) && invariant.onSent(world, envelope) },
+    );
+    world.start();
+    world.run(tiny.durationUs);
+    for (const request of world.users.requests) request.code = UNKNOWN_OUTCOME;
+    invariant.onTick(world);
+    return invariant.violated;
+  }
+
+  it('reports a stream that breaks in a pause of 30 s', () => expect(countViolations(30)).to.be.above(0));
+  it('excuses a longer pause', () => expect(countViolations(31)).to.equal(0));
 });
 
 describe('the invariant cancels-obeyed', () => {
