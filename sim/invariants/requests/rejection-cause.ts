@@ -65,7 +65,7 @@ export class RejectionCauseCheck extends InternalCheck {
   private readonly deathsUs = new Map<number, number>();
   /** The last event in which a request arrived in a loop. Such a request is always rejected. */
   private loopEvent = -1;
-  /** The event in which a node last handled a CANCEL, which alone justifies giving up a request. */
+  /** The event in which a node last handled a CANCEL, which justifies giving up a request. */
   private cancelEvent = -1;
 
   override onSent(world: World, envelope: Sent<RejectionCauseCheck>): void {
@@ -112,7 +112,9 @@ export class RejectionCauseCheck extends InternalCheck {
         for (const { peer } of routing.found?.candidates ?? NONE)
           if (isGone(world, world.machines[from], peer)) routing.silent.add(peer);
     } else {
-      if (this.cancelEvent !== world.events) this.check(world, request, envelope, routing);
+      // A bridge also gives up a request whose caller is gone. `streams-survive` checks that it waits long enough.
+      const isAbandoned = codeOf(envelope.body.detail) === 'request-abandoned';
+      if (this.cancelEvent !== world.events && !isAbandoned) this.check(world, request, envelope, routing);
       if (isLastWord) this.routings.delete(key);
     }
   }
