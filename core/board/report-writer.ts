@@ -4,6 +4,8 @@ import { CLUSTER } from '../governance/documents/documents.ts';
 import { openDocumentsOf, type Archive } from '../governance/log/archive.ts';
 import { memoryOf } from '../models/registry.ts';
 import { doesExport, sideOf } from '../peering/peering.ts';
+import type { KnownModel } from '../schema/config.ts';
+import { MAX_MODELS } from '../schema/manifest.ts';
 import { isRemoved } from '../trust/genesis.ts';
 import type { Board } from './board.ts';
 import { relationsOf } from './relations.ts';
@@ -54,12 +56,25 @@ function termsFor(board: Board, node: Node, genesis: string): ReportTerms {
     decisions: '',
     offers: relation?.ownOffers ?? [],
     revocations: relation?.ownRevocations ?? [],
-    models: (node.bridge?.sessions.ownModels ?? [])
-      .filter((name) => side !== null && doesExport(side, name))
-      .map((name) => ({ name, requiredMemoryBytes: memoryOf(node, name) ?? 0 })),
+    models: modelsOf(board, node)
+      .filter(({ name }) => side !== null && doesExport(side, name))
+      .slice(0, MAX_MODELS),
     names: side === null ? [] : visible.map((card) => ({ node: card.node, name: names.get(card.node)! })),
     issuedWallUs: 0,
   };
+}
+
+/**
+ * Returns the models that the bridge offers now, and those that members have pinned. A partner's gateways refuse any other
+ * name as unknown, so a pinned model stays listed while its compute node is down or the bridge is starting.
+ */
+function modelsOf(board: Board, node: Node): KnownModel[] {
+  const withheld = node.config.decided?.withheldModels ?? [];
+  const pinned = memberCardsOf(board).flatMap(({ models }) => models.map(({ name }) => name));
+  return [...new Set([...(node.bridge?.sessions.ownModels ?? []), ...pinned])]
+    .filter((name) => !withheld.includes(name))
+    .sort((left, right) => (left < right ? -1 : 1))
+    .map((name) => ({ name, requiredMemoryBytes: memoryOf(node, name) ?? 0 }));
 }
 
 /** Returns the decision log for a partner, but only if it has changed the operators, ever removed a node or settled a fork. */
