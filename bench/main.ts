@@ -106,6 +106,10 @@ const BENCHMARKS: Record<string, Benchmark> = {
       'a live cluster against onnxruntime, transformers.js and LiteLLM  [--provider P] [--threads N] [--only PART]',
     load: () => import('./inference.ts'),
   },
+  crossing: {
+    summary: 'latency of an answer from a peered cluster with a price, compared with 0.6.0  [--chats N]',
+    load: () => import('./crossing.ts'),
+  },
   profiles: {
     summary: 'simulated batches against GPU measurements that the fit has not seen  FILE',
     load: () => import('./profiles.ts'),
