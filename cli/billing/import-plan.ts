@@ -82,6 +82,7 @@ export function planImport(
     isConfirmed: statement.layout.doubt === '',
     returns: findReturns(payments, statement.outgoing.filter(isKept), matcher),
   });
+  flagSecondPayments(payments, choices);
   const outgoing = planOutgoing(books, entries, payments, statement.outgoing.filter(isKept), matcher);
   const skipped = [...statement.payments, ...statement.outgoing, ...statement.others]
     .filter((row) => !isKept(row))
@@ -192,6 +193,33 @@ function decidePayments(
     row.state = 'new';
     row.terms = nextTerms(row, candidates[0]);
     append(taken, groupOf(row.terms), row.terms);
+  }
+}
+
+/**
+ * Flags rows that equal an imported payment if nothing else shows that the two statements overlap. A member may have paid
+ * the same amount again that day, after the earlier export or to another bank. A file without new payments is a repeat.
+ */
+function flagSecondPayments(rows: readonly PlannedPayment[], { accepted }: Choices): void {
+  const repeats = rows.filter(
+    ({ state }) => state === 'known' || state === 'doubtful' || state === 'reversed',
+  );
+  if (repeats.length === 0) return;
+  const [first] = repeats;
+  const isOfSameDay = ({ candidates, wallUs }: PlannedPayment): boolean =>
+    candidates[0] === first.candidates[0] && wallUs === first.wallUs;
+  // A file that has the second payment too covers that day.
+  const hasBoth = rows.some((row) => row.state === 'new' && isOfSameDay(row) && row.micros === first.micros);
+  // A row that needed a decision may have been left out of an earlier import of this file.
+  const hasNews = rows.some(
+    ({ state, line, basis }) => state === 'new' && !accepted.has(line) && basis !== 'assigned',
+  );
+  if (!hasNews || hasBoth || !repeats.every(isOfSameDay)) return;
+  for (const row of repeats) {
+    row.state = 'flagged';
+    row.reasons.push(
+      'equals an imported payment, but may be a second payment on that day; if so, enter it with watershed ledger pay. In both cases, skip the row',
+    );
   }
 }
 

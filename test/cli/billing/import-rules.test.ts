@@ -103,6 +103,16 @@ describe('the bank import', function () {
     await enter('', { added: 2 });
   });
 
+  it('flags a row that may be a second equal payment, unless more rows show that the files overlap', async () => {
+    write(PLAIN, 'Maria Weber;61', 'Uma Patel;62');
+    await enter('', { added: 2 });
+    write(PLAIN, 'Maria Weber;61', 'Uma Patel;63');
+    expect(await enter('', { added: 1, code: 1 })).to.contain('may be a second payment');
+    await type(`ledger pay "Maria Weber" 61EUR --on ${TODAY}`);
+    write(PLAIN, 'Maria Weber;61', 'Uma Patel;62', 'Uma Patel;63', 'Uma Patel;64');
+    await enter('', { added: 1 });
+  });
+
   it('flags a payment from long before the account opened', async () => {
     write(`${PLAIN}\n2015-01-05;Maria Weber;500`);
     await expectFlagged('long before');
