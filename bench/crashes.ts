@@ -69,7 +69,7 @@ async function run(hosts: Hosts, plan: Plan, stop: AbortController): Promise<Ben
   const user = readIdentity(hosts.key('user'));
   const nodes = await formCluster(hosts, user.id);
   const urls = nodes.map(({ url }) => url);
-  const subscriber = new Subscriber(user, urls, createIntegerSampler(seed, 1), !isControl);
+  const subscriber = new Subscriber(user, urls, createIntegerSampler(seed, 1));
   const writers = urls.map(
     (_, i) => new PodWriter(user, [...urls.slice(i), ...urls.slice(0, i)], i + 1, i === 0),
   );

@@ -45,14 +45,11 @@ export class Subscriber {
   private readonly user: Identity;
   private readonly gateways: readonly string[];
   private readonly dice: RandomInteger;
-  private readonly sendsExpiry: boolean;
 
-  /** @param sendsExpiry false omits `untilMs`, without which another gateway bills a retry again */
-  constructor(user: Identity, gateways: readonly string[], dice: RandomInteger, sendsExpiry: boolean) {
+  constructor(user: Identity, gateways: readonly string[], dice: RandomInteger) {
     this.user = user;
     this.gateways = gateways;
     this.dice = dice;
-    this.sendsExpiry = sendsExpiry;
   }
 
   get counts(): { answeredRequests: number; answeredAgain: number } {
@@ -65,7 +62,7 @@ export class Subscriber {
   ask(): Promise<boolean> {
     const words = 1 + (this.requests.length % LENGTHS);
     const sentMs = Date.now();
-    const expiry = this.sendsExpiry ? { untilMs: sentMs + LIFETIME_MS } : {};
+    const expiry = this.requests.length % 2 === 0 ? { untilMs: sentMs + LIFETIME_MS } : {};
     const body = Buffer.from(JSON.stringify({ model: MODEL, text: 'water '.repeat(words), ...expiry }));
     const call: Call = { method: 'POST', path: '/v1/ask', body, key: randomUUID(), patienceMs: PATIENCE_MS };
     const request = { call, words, sentMs, receipts: [], isDoubtful: false };

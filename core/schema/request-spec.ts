@@ -77,10 +77,15 @@ const specWithStream = record({
    * served the last turn. It grants no access to a prompt cache, and compute nodes do not receive it.
    */
   conversation: addedField(integer),
+  /** True if the client may retry the request with another `notAfterWallUs`, because it has given no expiry time (R2-7). */
+  hasNoExpiry: addedField(flag),
 });
 /** An inference request: a model, a prompt, and the constraints on the node that may serve it. */
 export const requestSpecShape: Shape<RequestSpec> = specWithStream;
-export type RequestSpec = WithOptional<Of<typeof specWithStream>, 'isStreamed' | 'conversation'>;
+export type RequestSpec = WithOptional<
+  Of<typeof specWithStream>,
+  'isStreamed' | 'conversation' | 'hasNoExpiry'
+>;
 
 /** The request as sent to a compute node. It adds the priority, which gateways set and users cannot. */
 export const runShape = record({

@@ -45,6 +45,7 @@ import {
   type Usage,
   type UsageStep,
 } from './state.ts';
+import { findRepeatedCharge } from './retries.ts';
 import { pageFrom, USES_QUERY, USES_PAGE, usesQueryShape, usesPageShape, type UsesQuery } from './queries.ts';
 
 /** The signed usage record that a subscriber receives with each answer. Anyone can verify it (R2-7). */
@@ -86,7 +87,12 @@ export const usage: Feature<Usage, UsageRecord> = {
       class: REPLICATION,
       costUs: 600,
       sentBy: 'members',
-      on: (step, brought: UsesPush, { from }) => receiveUses(step, brought, from),
+      on: (step, brought: UsesPush, { from }) => {
+        for (const use of receiveUses(step, brought, from)) {
+          const repeated = findRepeatedCharge(step, use);
+          if (repeated !== undefined) signCancellation(step, repeated);
+        }
+      },
     },
     {
       kind: USES_ACK,
@@ -250,9 +256,11 @@ function releaseHeldAnswer(step: UsageStep, id: string, holder: Peer): void {
 
 /** Cancels the charge for an unsent answer. If the usage record may have been replicated, a zero-token one replaces it. */
 function cancelUse(step: UsageStep, use: UsageRecord): void {
-  if (usageOf(step).fresh.has(use.id)) {
-    sign(step, { ...use, contextTokens: 0, generatedTokens: 0, signature: '' }, null);
-    return;
-  }
-  dropUse(step, use);
+  if (usageOf(step).fresh.has(use.id)) signCancellation(step, use);
+  else dropUse(step, use);
+}
+
+/** Replaces a usage record by one without tokens, which wins every merge. */
+function signCancellation(step: UsageStep, use: UsageRecord): void {
+  sign(step, { ...use, contextTokens: 0, generatedTokens: 0, gateway: step.node.self, signature: '' }, null);
 }

@@ -15,6 +15,7 @@ import { because } from '../../wording/reason.ts';
 import { accountOf, findUse, isKeeper, readHistory, usageOf, type Account, type UsageStep } from './state.ts';
 import { summariseBillsAsOf } from './charges.ts';
 import { countDailyRequests } from './daily-requests.ts';
+import { idWithoutExpiry } from './retries.ts';
 import { requestsOf } from './totals.ts';
 
 /** Assigns a request's priority, or rejects it (R2-5). Returns null if no tariff is in force. */
@@ -42,7 +43,8 @@ export function rankRequest(step: UsageStep, request: AnsweredRequest): Ranking 
 /** Returns a request's usage record id. A retry, streamed or not, reuses the id that this gateway already billed. */
 export function idOfUse(step: UsageStep, request: AnsweredRequest): string {
   const { pure, self } = step.node;
-  const plain = nameOfRequest(pure, request);
+  const plain =
+    request.want.hasNoExpiry === true ? idWithoutExpiry(step, request) : nameOfRequest(pure, request);
   if (request.want.isStreamed !== true) return plain;
   const streamed = nameOfStream(pure, plain, self);
   const isKnown = (id: string): boolean => findUse(step, { subscriber: request.origin, id }) !== undefined;

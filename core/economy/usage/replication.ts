@@ -215,13 +215,14 @@ function rankOf({ node }: UsageStep, peer: Peer): number {
   return node.pure.rank(peer);
 }
 
-/** Stores records from another member, and acknowledges them once they are on disk. */
-export function receiveUses(step: UsageStep, { uses }: UsesPush, from: Peer): void {
-  if (isDeparting(step.node)) return;
+/** Stores records from another member, and acknowledges them once they are on disk. Returns the new ones. */
+export function receiveUses(step: UsageStep, { uses }: UsesPush, from: Peer): UsageRecord[] {
+  if (isDeparting(step.node)) return [];
   const { pure, config } = step.node;
   const usage = usageOf(step);
   startRounds(step);
   const stored: UsageRecord[] = [];
+  const added: UsageRecord[] = [];
   for (const use of uses) {
     if (use.subscriber < 0) continue;
     if (!pure.verify(use.gateway, nameOf(pure, 'use', use), use.signature)) continue;
@@ -230,9 +231,11 @@ export function receiveUses(step: UsageStep, { uses }: UsesPush, from: Peer): vo
     if (fresh?.heldBy.includes(from) === true && !isKeeper(step, use.subscriber))
       fresh.heldBy = fresh.heldBy.filter((holder) => holder !== from);
     const isNew = usage.unstored.size < config.parameters.maxUses && insertUse(step, use, from);
-    if (!isNew && isOnDisk(step, use)) stored.push(use);
+    if (isNew) added.push(use);
+    else if (isOnDisk(step, use)) stored.push(use);
   }
   sendAck(step, from, stored);
+  return added;
 }
 
 export function isOnDisk(step: UsageStep, use: UsageRecord): boolean {

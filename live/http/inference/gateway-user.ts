@@ -45,7 +45,7 @@ export interface InferenceRequest {
   readonly minTrust: number;
   readonly regions: readonly string[];
   readonly deadlineMs: number;
-  /** Expiry by the client's clock, which stays the same across retries (R2-7). Defaults to the deadline. */
+  /** Expiry by the client's clock, which stays the same across retries (R2-7). */
   readonly untilMs?: number;
   /** The API key and the client's own scope, such as its `user` field, subdivide an account's prompt cache. */
   readonly apiKeyId?: string;
@@ -287,6 +287,8 @@ export class GatewayUser implements LocalUser {
       timeLeftUs: Math.ceil(leftMs * 1_000),
       notAfterWallUs: Math.ceil(untilMsOf(question, leftMs) * 1_000),
       ...(question.isStreamed ? { isStreamed: true } : {}),
+      // Only a request with an idempotency key has a fixed salt.
+      ...(salt !== undefined && question.untilMs === undefined && { hasNoExpiry: true }),
     };
     open.spec = spec;
     const reason = this.send(open, ASK, spec);
@@ -385,7 +387,7 @@ function countIn(counts: Map<string, number>, name: string): void {
   counts.set(name, (counts.get(name) ?? 0) + 1);
 }
 
-/** Returns the request's expiry time, which is part of its usage record's id. */
+/** Returns the client's expiry time, or else the deadline. */
 function untilMsOf({ untilMs }: InferenceRequest, leftMs: number): number {
   return untilMs ?? Date.now() + leftMs;
 }

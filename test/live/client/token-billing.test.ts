@@ -140,6 +140,18 @@ describe('billing of generated text', function () {
     expect(await newRecords()).to.have.length(1);
   });
 
+  it('R2-7: bills a retry once without `untilMs`', async () => {
+    // Stay within one of the periods that such ids contain. The core's tests cover their boundaries.
+    const periodMs = 15 * 60_000;
+    await until(() => Date.now() % periodMs < periodMs - 10_000, 15_000);
+    const body = { model: CHAT, text: QUESTION, maxTokens: 8 };
+    const ids = new Set();
+    for (const url of federation.gatewayUrls)
+      ids.add(((await post(url, 'timeless', body))['receipt'] as Json)['id']);
+    expect(ids.size).to.equal(1);
+    expect(await newRecords()).to.have.length(1);
+  });
+
   it('R5.3-5: refuses the key of a stream that has begun', async () => {
     const body = { model: CHAT, text: ENDLESS, maxTokens: 300, stream: true, untilMs: Date.now() + 50_000 };
     await post(federation.gatewayUrls[0]!, 'streamed', body);
