@@ -22,7 +22,7 @@ import { logOrder } from '../base/log.ts';
 import { BoardReplica } from '../cluster/board-replica.ts';
 import { routeCluster } from '../cluster/routes.ts';
 import { GatewayUser, type RequestOutcome } from '../http/inference/gateway-user.ts';
-import { nameOf, requestIdOf } from '../http/base/http-replies.ts';
+import { describeFailure, nameOf, requestIdOf } from '../http/base/http-replies.ts';
 import { createHttp } from '../http/http.ts';
 import { PodRequests } from '../http/pods/pod-requests.ts';
 import { checkUserPort, UserListener } from '../http/access/user-listener.ts';
@@ -262,7 +262,8 @@ export class NodeRuntime {
     const server = answer === null ? null : nameOf(live, answer.servedBy);
     const request = requestIdOf(live, ending);
     const outcome = ERROR_CODES[code]!;
-    this.log.info({ request, model: question.model, outcome, servedBy, server }, 'request ended');
+    const why = answer === null ? describeFailure(ending.refused) : {};
+    this.log.info({ request, model: question.model, outcome, servedBy, server, ...why }, 'request ended');
     this.operations.onEnded(ending);
     this.events.onEnded?.(ending);
   }

@@ -16,6 +16,7 @@ import { KeyReused } from './idempotency-keys.ts';
 import type { LiveNode } from '../../node/live-node.ts';
 import {
   because,
+  codeOf,
   reasonField,
   type Reason,
   type CodedReason,
@@ -77,6 +78,17 @@ export function describeRefusal(
 /** Returns the JSON fields of a reason: `detail` in English, and `reason` if it has a code. */
 export function describeReason(reason: Reason): { readonly detail: string; readonly reason?: CodedReason } {
   return { detail: explain(reason), ...reasonField(reason) };
+}
+
+/** Returns the fields with which the log explains a failed request. `refused` is null if the gateway gave up waiting. */
+export function describeFailure(refused: Refused | null): Record<string, unknown> {
+  if (refused === null) return { detail: 'the gateway stopped, or received no usable answer in time' };
+  const detail = detailOf(refused.code, refused);
+  const rejected = [...new Set(refused.rejected.map(({ reason }) => REJECTION_REASONS[reason]))];
+  return {
+    reason: codeOf(detail) ?? undefined,
+    detail: [explain(detail), ...rejected].filter((text) => text !== '').join('; '),
+  };
 }
 
 /** The core's detail comes from the last node that it asked, which may be a bridge that found no offer at all. */
