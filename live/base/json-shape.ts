@@ -8,7 +8,7 @@ export * from '../../core/kernel/json-shape.ts';
 export function parseJson(bytes: Uint8Array, what: string): unknown {
   if (!isUtf8(bytes)) throw new JsonError(`${what} is not in UTF-8`);
   try {
-    return JSON.parse(Buffer.from(bytes).toString('utf8'));
+    return JSON.parse(Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length).toString('utf8'));
   } catch {
     throw new JsonError(`${what} is not valid JSON`);
   }

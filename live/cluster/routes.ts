@@ -19,9 +19,9 @@ export type Operation = (
   id: string,
 ) => object | Promise<object>;
 
-const readLarge = jsonReader(`${MAX_BOARD_BYTES}b`);
-const readReport = jsonReader('1mb');
-const readSmall = jsonReader('32kb');
+const readLarge = jsonReader(MAX_BOARD_BYTES);
+const readReport = jsonReader(1024 * 1024);
+const readSmall = jsonReader(32 * 1024);
 
 /** The route policy decides who reaches each route. The last four are open to any node key, and check it themselves. */
 export function routeCluster(app: Express, live: LiveNode): void {

@@ -73,7 +73,7 @@ export class Operations {
     addProblemMetrics(metrics.registry, this.diagnose);
     this.service.mount(app);
     dashboard.mount(app, this.diagnose);
-    const readBody = jsonReader('1kb');
+    const readBody = jsonReader(1024);
     app.post('/v1/dashboard/logins', readBody, (request, response) => {
       const grant = this.admitGrant(authenticator, request, response);
       if (grant !== null) response.json({ token: dashboard.sessions.invite(grant) });

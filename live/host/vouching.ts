@@ -6,7 +6,8 @@ import { hashVouch } from '../../core/trust/standing-hashes.ts';
 import { signHash } from '../base/identity.ts';
 import { fromJson } from '../base/json-shape.ts';
 import { findNode } from '../base/node-names.ts';
-import { readDocument, sendRequestError, type Authenticator } from '../http/access/authenticator.ts';
+import { readJson } from '../http/base/json-body.ts';
+import { sendRequestError, type Authenticator } from '../http/access/authenticator.ts';
 import { sendError } from '../http/base/http-replies.ts';
 import type { LiveConsole } from '../node/console.ts';
 import type { LiveNode } from '../node/live-node.ts';
@@ -38,7 +39,7 @@ export function routeVouches(app: Express, voucher: Voucher, authenticator: Auth
     const call = authenticator.admitPerson(request, response);
     if (call === null) return;
     try {
-      response.json(await vouch(voucher, await readDocument(request, call, BODY_LIMIT)));
+      response.json(await vouch(voucher, await readJson(request, BODY_LIMIT)));
     } catch (error) {
       if (error instanceof AdminError) sendError(response, 409, 'INVALID_REQUEST', error.message);
       else sendRequestError(voucher.live, response, null, error);

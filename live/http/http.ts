@@ -23,7 +23,9 @@ import { routeDecisions } from './cluster/decisions-http.ts';
 import type { GatewayUser } from './inference/gateway-user.ts';
 import { callerOf, createGuard, isGuarded } from './access/guard.ts';
 import { sendError, sendRefused } from './base/http-replies.ts';
-import { describeBodyError, jsonReader } from './base/json-body.ts';
+import { jsonReader } from './base/json-body.ts';
+import { MemoryShares, ShareUsed } from './base/memory-shares.ts';
+import { BodyError } from './base/request-body.ts';
 import { OPENAI_PATH, openAiRouter } from './openai/openai-router.ts';
 import type { LiveNode } from '../node/live-node.ts';
 import { readinessOf } from '../node/readiness.ts';
@@ -38,7 +40,7 @@ import { routeMessages } from './messages-http.ts';
 import { routeModels } from './models/models-http.ts';
 import { routeOwnPods, routePodHosts, routeInventory } from './pods/pod-inventory.ts';
 import { countPods } from '../node/pod-counts.ts';
-import { Authenticator } from './access/authenticator.ts';
+import { Authenticator, sendRequestError } from './access/authenticator.ts';
 import { maxDeadlineMsOf } from './inference/answers.ts';
 import { routeAsk } from './inference/ask-http.ts';
 import { routeSettlements } from './economy/settlements-http.ts';
@@ -49,8 +51,7 @@ import { routeKeptEntries } from './economy/kept-entries-http.ts';
 import { genesisHash } from '../../core/trust/genesis.ts';
 import { PROTOCOL } from '../../core/node/version.ts';
 
-const BODY_LIMIT = '512kb';
-const readJson = jsonReader(BODY_LIMIT);
+const readJson = jsonReader(512 * 1024);
 
 const BUSY: Refused = {
   code: OVERLOADED,
@@ -78,11 +79,13 @@ export function createHttp(
   app.disable('x-powered-by');
   const open = new OpenRequests((request) => callerOf(request)?.peer);
   live.http.once('close', () => open.close());
+  const memory = new MemoryShares();
   const bookkeeper = new Bookkeeper(live);
-  const metrics = new Metrics(live, user, visitors, open, bookkeeper);
+  const metrics = new Metrics(live, user, visitors, () => open.refused + memory.refused, bookkeeper);
   const authenticator = new Authenticator(live);
   app.use(checkProtocol);
   app.use(createGuard(live, authenticator));
+  app.use(memory.track((request) => callerOf(request)?.peer));
   const keys = user === null ? null : new KeyRequests(live, user);
   app.use(OPENAI_PATH, openAiRouter(live, { user, keys, metrics, open, onError }));
   app.use(
@@ -121,7 +124,7 @@ export function createHttp(
   routeTrust(app, live, authenticator);
   if (user !== null && keys !== null) {
     routeKeys(app, live, user, authenticator);
-    routeAsk(app, live, { user, keys, metrics, authenticator, readBody: readJson });
+    routeAsk(app, live, { user, keys, metrics, authenticator });
     routeMessages(app, live, user, readJson);
     routeAccounts(app, live, authenticator, bookkeeper);
     routeVouchers(app, live, user, readJson);
@@ -143,7 +146,7 @@ export function createHttp(
         : 'unknown route; the routes are /openai/v1, /v1/ask, /v1/agents, /v1/messages/TYPE/OPERATION, /v1/pods/OWNER/NUMBER, /v1/pod-hosts, /v1/models, /v1/decisions, /v1/keys, /v1/ledger, /v1/account, /v1/bill, /v1/receipts, /v1/settlements, /v1/trust, /v1/health, /v1/node, /metrics';
     sendError(response, 404, 'NOT_FOUND', detail);
   });
-  app.use(handleError(onError));
+  app.use(handleError(live, onError));
   return app;
 }
 
@@ -190,20 +193,16 @@ function describeNode(live: LiveNode): unknown {
   };
 }
 
-/** Handles body parser errors. Internal errors go to `onError`, and their details are hidden from the client. */
-function handleError(onError: (error: unknown) => void): ErrorRequestHandler {
-  return (error: { status?: number; type?: string }, request, response, next) => {
+/** Handles the errors of routes and body readers. Internal errors go to `onError`, and their details are hidden from the client. */
+function handleError(live: LiveNode, onError: (error: unknown) => void): ErrorRequestHandler {
+  return (error: { status?: number }, request, response, next) => {
     if (error instanceof Denied) return sendDenied(request, response, error);
+    if (error instanceof BodyError || error instanceof ShareUsed)
+      return sendRequestError(live, response, null, error);
     const status = error.status ?? 500;
     if (status >= 500) onError(error);
     if (response.headersSent) return next(error);
-    if (status < 500)
-      sendError(
-        response,
-        status,
-        status === 413 ? 'TOO_LARGE' : 'BAD_REQUEST',
-        describeBodyError(error, BODY_LIMIT),
-      );
+    if (status < 500) sendError(response, status, 'BAD_REQUEST', 'the request is malformed');
     else sendError(response, 500, 'INTERNAL', 'the gateway failed');
   };
 }

@@ -9,7 +9,6 @@ import type { Bookkeeper, LedgerSummary } from './economy/bookkeeper.ts';
 import type { GatewayUser } from './inference/gateway-user.ts';
 import type { LiveNode } from '../node/live-node.ts';
 import { countRejections, viewOf, type NodeView } from '../node/node-view.ts';
-import type { OpenRequests } from './base/open-requests.ts';
 import { countReplicas, type ReplicaCounts } from '../node/pod-counts.ts';
 import { scrubbedShareOf } from '../node/pod-health.ts';
 import type { PodRequests } from './pods/pod-requests.ts';
@@ -29,7 +28,7 @@ export class Metrics {
     live: LiveNode,
     user: GatewayUser | null,
     visitors: PodRequests | null,
-    open: OpenRequests,
+    countRefused: () => number,
     bookkeeper: Bookkeeper,
   ) {
     const { driver, transport, journal, contents } = live;
@@ -79,7 +78,7 @@ export class Metrics {
     this.gauge('disk_stalled', '1 if a write has waited for the disk for 5 s, otherwise 0', () =>
       live.disk.stalledMs === null ? 0 : 1,
     );
-    this.count('http_refused', 'HTTP requests rejected because of overload', () => open.refused);
+    this.count('http_refused', 'HTTP requests rejected because of overload', countRefused);
     if (driver.node.config.manifest.podStorage !== null) this.watchPods();
     if (visitors !== null) this.watchVisitors(visitors);
     this.count('boots', 'Boots of this node', () => live.bootCount);

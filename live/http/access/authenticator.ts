@@ -1,14 +1,15 @@
 /** Authenticates signed HTTP requests. A signature is valid only for one request, one node and a short time. */
-import { buffer } from 'node:stream/consumers';
 import type { Request, Response } from 'express';
 import type { Peer } from '../../../core/kernel/peers.ts';
 import { podIdOf } from '../../../core/schema/pod-documents.ts';
 import { NO_ELIGIBLE_NODE, OVERLOADED, type ErrorCode } from '../../../core/schema/outcomes.ts';
 import { readKey, sendError, sendKeyReused, sendRefused } from '../base/http-replies.ts';
 import { hashBytes, idOfPublicKey, PeerTableFull } from '../../base/identity.ts';
-import { JsonError, parseJson } from '../../base/json-shape.ts';
+import { JsonError } from '../../base/json-shape.ts';
 import type { LiveNode } from '../../node/live-node.ts';
+import { ShareUsed } from '../base/memory-shares.ts';
 import { ParcelError } from '../base/pod-parcel.ts';
+import { BodyError } from '../base/request-body.ts';
 import { ReplayGuard } from './replay-guard.ts';
 import { splitRelayed } from '../../base/relay-path.ts';
 import { findTimeError, readAuthorization, textOf, type Authorization } from '../../base/signed-request.ts';
@@ -33,7 +34,6 @@ interface VerifiedText extends Authorization {
   readonly text: string;
 }
 
-export const BODY_MISMATCH = 'the body does not match the signed hash';
 const DEFAULT_WAIT_MS = 10_000;
 const MAX_WAIT_MS = 60_000;
 
@@ -152,19 +152,6 @@ export class Authenticator {
   }
 }
 
-/** Reads a JSON body and checks it against the signed hash. */
-export async function readDocument(
-  request: Request,
-  { bodyHash }: SignedCall,
-  limit: number,
-): Promise<unknown> {
-  if (Number(request.headers['content-length'] ?? Infinity) > limit)
-    throw new ParcelError(413, `the body needs a Content-Length of at most ${limit} bytes`);
-  const bytes = await buffer(request);
-  if (hashBytes(bytes) !== bodyHash) throw new SignatureError(BODY_MISMATCH);
-  return parseJson(bytes, 'the body');
-}
-
 /** The request's signature is invalid, expired or replayed, or does not match the body. */
 export class SignatureError extends Error {
   override readonly name = 'Unsigned';
@@ -194,12 +181,14 @@ export function sendRequestError(
 ): void {
   // The client disconnected, so there is no one to respond to.
   if ((error as NodeJS.ErrnoException).code === 'ECONNRESET') return;
-  if (error instanceof ParcelError) {
+  if (error instanceof BodyError && error.status === 401) sendUnsigned(response, error.message);
+  else if (error instanceof BodyError || error instanceof ParcelError) {
     const code = error.status === 413 ? 'TOO_LARGE' : 'BAD_REQUEST';
-    sendError(response.setHeader('Connection', 'close'), error.status, code, error.message);
+    if (error instanceof ParcelError) response.setHeader('Connection', 'close');
+    sendError(response, error.status, code, error.message);
   } else if (error instanceof JsonError) sendError(response, 400, 'BAD_REQUEST', error.message);
   else if (error instanceof SignatureError) sendUnsigned(response, error.message);
-  else if (error instanceof Refusal || error instanceof PeerTableFull) {
+  else if (error instanceof Refusal || error instanceof PeerTableFull || error instanceof ShareUsed) {
     const code = error instanceof Refusal ? error.code : OVERLOADED;
     const refused = { code, retryAfterUs: 1_000_000, detail: error.message, rejected: [] };
     sendRefused(live, response, code, refused, visit === null ? {} : { pod: visit.pod });

@@ -22,7 +22,8 @@ import {
 import { genesisHash } from '../../../core/trust/genesis.ts';
 import { fromJson, toJson } from '../../base/json-shape.ts';
 import type { LiveNode } from '../../node/live-node.ts';
-import { readDocument, sendRequestError, type Authenticator } from './authenticator.ts';
+import { readJson } from '../base/json-body.ts';
+import { sendRequestError, type Authenticator } from './authenticator.ts';
 import type { GatewayUser } from '../inference/gateway-user.ts';
 import { sendError, sendRefused } from '../base/http-replies.ts';
 import { requestIdOfKey } from '../base/idempotency-keys.ts';
@@ -92,7 +93,7 @@ export function routeKeys(
     const call = authenticator.admitPerson(request, response);
     if (call === null) return;
     try {
-      const json = await readDocument(request, call, BODY_LIMIT);
+      const json = await readJson(request, BODY_LIMIT);
       const key = fromJson(signedKeyShape, json, live.ids.forStrangers, 'body');
       if (key.grant.owner !== call.person)
         return sendError(response, 403, 'NOT_ADMITTED', 'only its owner may create or revoke a key');

@@ -17,7 +17,8 @@ import {
 import { isDirectlyLocal } from '../../../formats/host-check.ts';
 import { decodeResult, payloadType } from '../../devices/payloads.ts';
 import type { LiveNode } from '../../node/live-node.ts';
-import { readDocument, sendUnsigned, sendRequestError, type Authenticator } from '../access/authenticator.ts';
+import { readJson } from '../base/json-body.ts';
+import { sendUnsigned, sendRequestError, type Authenticator } from '../access/authenticator.ts';
 
 const AGENT_ID = /^(\d{1,15})-(\d{1,15})$/;
 /** Size limit of a signed plan with its texts. */
@@ -138,7 +139,7 @@ async function beginSigned(
   const visit = authenticator.admitPerson(request, response);
   if (visit === null) return;
   try {
-    const { id, outcome } = await visits.begin(visit, await readDocument(request, visit, PLAN_LIMIT));
+    const { id, outcome } = await visits.begin(visit, await readJson(request, PLAN_LIMIT));
     sendStarted(live, response, id, outcome);
   } catch (error) {
     sendRequestError(live, response, null, error);

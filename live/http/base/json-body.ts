@@ -1,34 +1,49 @@
-import { isUtf8 } from 'node:buffer';
-import express, { type RequestHandler } from 'express';
+/** Reads JSON bodies. The structure is measured before parsing, because a parsed value can need twenty times its text's size. */
+import type { Request, RequestHandler } from 'express';
 import { hashBytes } from '../../base/identity.ts';
+import { JsonError, parseJson } from '../../base/json-shape.ts';
+import { checkStructure } from '../../base/json-structure.ts';
 import { readAuthorization } from '../../base/signed-request.ts';
+import { reserve } from './memory-shares.ts';
+import { BodyError, readBody } from './request-body.ts';
 
-const NOT_UTF8 = 'not-utf8';
-const NOT_SIGNED = 'not-signed';
+export const BODY_MISMATCH = 'the body does not match the signed hash';
+const MAX_VALUES = 500_000;
+/** The memory of an empty object in a list. */
+const VALUE_BYTES = 64;
+const BYTE_ORDER_MARK = Buffer.from('\ufeff');
+const CHARSET = /;\s*charset="?([^\s";]+)/i;
 
-/** The size of each body that `jsonReader` has read, after decompression. */
+/** The size of each body that `readJson` has read, after decompression. */
 export const bodySizes = new WeakMap<object, number>();
 
-/** Returns JSON middleware that also rejects invalid UTF-8, and bodies that do not match their signed hash. */
-export function jsonReader(limit: string): RequestHandler {
-  return express.json({
-    limit,
-    verify: (request, _response, bytes, encoding) => {
-      bodySizes.set(request, bytes.length);
-      const signed = readAuthorization(request.headers.authorization);
-      if (signed !== null && signed.bodyHash !== hashBytes(bytes))
-        throw Object.assign(new Error(), { status: 401, type: NOT_SIGNED });
-      if (encoding === 'utf-8' && !isUtf8(bytes))
-        throw Object.assign(new Error(), { status: 400, type: NOT_UTF8 });
-    },
-  });
+/** Returns middleware that sets `request.body` if the request is labelled as JSON. */
+export function jsonReader(limit: number): RequestHandler {
+  return async (request, _response, next) => {
+    if (request.is('application/json')) request.body = await readJson(request, limit);
+    next();
+  };
 }
 
-/** Explains an error of `jsonReader` without quoting the body. */
-export function describeBodyError({ type }: { readonly type?: string }, limit: string): string {
-  if (type === 'entity.too.large') return `the body exceeds the limit of ${limit}`;
-  if (type === NOT_SIGNED) return 'the body does not match the signed hash';
-  return type === NOT_UTF8 || type === 'charset.unsupported'
-    ? 'the body is not in UTF-8'
-    : 'the body is not valid JSON';
+/** Reads a body and checks it against its signed hash, if any. An empty body is `{}`. Rejects with BodyError or ShareUsed. */
+export async function readJson(request: Request, limit: number): Promise<unknown> {
+  const charset = CHARSET.exec(request.get('Content-Type') ?? '')?.[1] ?? 'utf-8';
+  if (charset.toLowerCase() !== 'utf-8') throw new BodyError(415, 'the body is not in UTF-8');
+  const bytes = await readBody(request, limit);
+  bodySizes.set(request, bytes.length);
+  const signed = readAuthorization(request.headers.authorization);
+  if (signed !== null && signed.bodyHash !== hashBytes(bytes)) throw new BodyError(401, BODY_MISMATCH);
+  try {
+    const values = checkStructure(bytes, 'the body');
+    if (values > MAX_VALUES) throw new JsonError(`the body has more than ${MAX_VALUES} values`);
+    await reserve(request, bytes.length + values * VALUE_BYTES);
+    return bytes.length === 0 ? {} : parseJson(withoutByteOrderMark(bytes), 'the body');
+  } catch (error) {
+    throw error instanceof JsonError ? new BodyError(400, error.message) : error;
+  }
+}
+
+function withoutByteOrderMark(bytes: Buffer): Buffer {
+  const { length } = BYTE_ORDER_MARK;
+  return BYTE_ORDER_MARK.equals(bytes.subarray(0, length)) ? bytes.subarray(length) : bytes;
 }

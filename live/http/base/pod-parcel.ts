@@ -3,6 +3,7 @@ import { createHash } from 'node:crypto';
 import { chunksOf, isChunked, type Version } from '../../../core/schema/pod-version.ts';
 import { hashBytes } from '../../base/identity.ts';
 import { parseJson, type JsonError } from '../../base/json-shape.ts';
+import { checkStructure } from '../../base/json-structure.ts';
 
 export const PARCEL_TYPE = 'application/vnd.watershed.pod';
 /** Default size limit of the JSON line. */
@@ -71,12 +72,13 @@ export function storedHashOf(version: Version): string {
   return isChunked(version) ? hashBytes(hashes.join(' ')) : hashes[0]!;
 }
 
-export function tooLarge(maxContentBytes: number): ParcelError {
+function tooLarge(maxContentBytes: number): ParcelError {
   return new ParcelError(413, `the content exceeds the limit of ${maxContentBytes} bytes`);
 }
 
 function parseHead(line: Buffer): unknown {
   try {
+    checkStructure(line, 'the first line');
     return parseJson(line, 'the first line');
   } catch (error) {
     throw new ParcelError(400, (error as JsonError).message);

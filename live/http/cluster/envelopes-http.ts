@@ -14,7 +14,8 @@ import { readBareFrame, toBase64 } from '../../base/frames.ts';
 import { fieldsOf, JsonError } from '../../base/json-shape.ts';
 import { MAX_CARRIED_BYTES } from '../../../core/pods/access/contents.ts';
 import type { LiveNode, SignedClients } from '../../node/live-node.ts';
-import { readDocument, sendRequestError, type Authenticator } from '../access/authenticator.ts';
+import { readJson } from '../base/json-body.ts';
+import { sendRequestError, type Authenticator } from '../access/authenticator.ts';
 import { sendError } from '../base/http-replies.ts';
 import { POD_ERASE } from '../../../core/economy/erasure/erasure.ts';
 import { findCallerMismatch, PROTOCOL_HEADER } from '../../base/protocol.ts';
@@ -76,7 +77,7 @@ class EnvelopeCalls implements SignedClients {
     const call = this.authenticator.admitPerson(request, response);
     if (call === null) return;
     const mayUpload = isPublisher(driver.node.config, call.person);
-    const body = await readDocument(request, call, mayUpload ? MAX_PUBLISHER_BYTES : MAX_BYTES);
+    const body = await readJson(request, mayUpload ? MAX_PUBLISHER_BYTES : MAX_BYTES);
     const { frame, wanted = null } = fieldsOf(body, 'the body');
     const read = Array.isArray(frame) ? readBareFrame(frame) : null;
     const envelope = new Envelope();

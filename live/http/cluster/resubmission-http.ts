@@ -17,7 +17,8 @@ import { explain } from '../../../core/wording/reason.ts';
 import { fieldsOf, fromJson, JsonError } from '../../base/json-shape.ts';
 import type { LiveConsole } from '../../node/console.ts';
 import type { LiveNode } from '../../node/live-node.ts';
-import { readDocument, sendRequestError, type Authenticator } from '../access/authenticator.ts';
+import { readJson } from '../base/json-body.ts';
+import { sendRequestError, type Authenticator } from '../access/authenticator.ts';
 import { sendError } from '../base/http-replies.ts';
 import type { ResubmissionCheck, RollbackCard } from '../../base/resubmission-json.ts';
 
@@ -50,7 +51,7 @@ export function routeResubmissions(
       request.path.toLowerCase().startsWith('/v1/decisions') && rollbackStatusOf(node) !== null;
     if (!isOperator(node, call.person) && !isStranger)
       return sendError(response, 403, 'NOT_ADMITTED', 'this route is only for operators in office');
-    const fields = fieldsOf(await readDocument(request, call, MAX_BYTES), 'the body');
+    const fields = fieldsOf(await readJson(request, MAX_BYTES), 'the body');
     response.json(await answer({ person: call.person, fields }));
   };
   const handle =

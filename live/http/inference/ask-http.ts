@@ -1,5 +1,5 @@
 /** `POST /v1/ask`: runs inference as the request's signer, its API key's owner, or the gateway's default user. */
-import type { Express, RequestHandler, Response } from 'express';
+import type { Express, Response } from 'express';
 import { useShape, type UsageRecord } from '../../../core/economy/ledger/documents.ts';
 import type { Refused } from '../../../core/schema/kinds.ts';
 import {
@@ -30,7 +30,8 @@ import {
 } from '../base/http-replies.ts';
 import type { Metrics } from '../metrics.ts';
 import { arrivalMsOf } from '../base/open-requests.ts';
-import { readDocument, sendRequestError, type Authenticator } from '../access/authenticator.ts';
+import { jsonReader, readJson } from '../base/json-body.ts';
+import { sendRequestError, type Authenticator } from '../access/authenticator.ts';
 import { readQuestion } from '../base/ask-request.ts';
 import { defaultRegionsOf } from '../access/user-listener.ts';
 import { because } from '../../../core/wording/reason.ts';
@@ -58,10 +59,9 @@ export function routeAsk(
     keys: KeyRequests;
     metrics: Metrics;
     authenticator: Authenticator;
-    readBody: RequestHandler;
   },
 ): void {
-  const { user, keys, metrics, authenticator, readBody } = gateway;
+  const { user, keys, metrics, authenticator } = gateway;
 
   async function answer(
     response: Response,
@@ -114,13 +114,13 @@ export function routeAsk(
     if (visit === null) return;
     const { person, key } = visit;
     try {
-      const body = await readDocument(request, visit, BODY_LIMIT);
+      const body = await readJson(request, BODY_LIMIT);
       await answer(response, body, key, (question, client) => user.askFor(person, question, key, client));
     } catch (error) {
       sendRequestError(live, response, null, error);
     }
   });
-  app.post('/v1/ask', readBody, async (request, response) => {
+  app.post('/v1/ask', jsonReader(BODY_LIMIT), async (request, response) => {
     const key = readKey(request, response);
     if (key === undefined) return;
     const apiKey = callerOf(request)?.key;

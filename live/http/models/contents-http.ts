@@ -1,9 +1,10 @@
 /** Routes for large blobs: ranged downloads with a token, and uploads by publishers. */
-import express, { type Express, type Request, type Response } from 'express';
+import type { Express, Request, Response } from 'express';
 import { readAuthorization } from '../../base/signed-request.ts';
 import { verifyUpload } from '../../node/content-upload.ts';
 import { isContentOf, MAX_CONTENT_BYTES } from '../../devices/contents.ts';
 import { sendError } from '../base/http-replies.ts';
+import { readBody } from '../base/request-body.ts';
 import type { LiveNode } from '../../node/live-node.ts';
 import { requireReading } from '../access/slow-bodies.ts';
 
@@ -18,7 +19,6 @@ export function routeContents(app: Express, live: LiveNode): void {
       if (refusal === null) next();
       else sendError(response.setHeader('WWW-Authenticate', 'Watershed'), 401, 'NOT_ADMITTED', refusal);
     },
-    express.raw({ limit: MAX_CONTENT_BYTES, type: () => true }),
     (request, response) => storeUpload(live, request, response),
   );
   app.all(PATH, (_request, response) => {
@@ -81,9 +81,9 @@ function sendGone(response: Response): void {
 
 /** Stores a publisher's upload. It is deleted if the publisher stops sending before an envelope refers to it. */
 async function storeUpload({ contents }: LiveNode, request: Request, response: Response): Promise<void> {
-  const bytes: unknown = request.body;
+  const bytes = await readBody(request, MAX_CONTENT_BYTES);
   const hash = String(request.params['hash']);
-  if (!(bytes instanceof Uint8Array) || bytes.length === 0)
+  if (bytes.length === 0)
     return sendError(response, 400, 'BAD_REQUEST', 'the body is empty; send the content as the body');
   const content = { hash, sizeBytes: bytes.length, keyId: 0 };
   if (!isContentOf(content, bytes))

@@ -14,7 +14,9 @@ import { askInParts } from './embedding-batches.ts';
 import type { Client, GatewayUser } from '../inference/gateway-user.ts';
 import { callerOf } from '../access/guard.ts';
 import { nameOf, requestIdOf } from '../base/http-replies.ts';
-import { bodySizes, describeBodyError, jsonReader } from '../base/json-body.ts';
+import { bodySizes, jsonReader } from '../base/json-body.ts';
+import { ShareUsed } from '../base/memory-shares.ts';
+import { BodyError } from '../base/request-body.ts';
 import type { Metrics } from '../metrics.ts';
 import { arrivalMsOf, type OpenRequests } from '../base/open-requests.ts';
 import { readPlacementTerms, type PlacementTerms } from '../base/ask-request.ts';
@@ -36,7 +38,7 @@ type Reader = (body: unknown, recent: CallerItems) => ApiRequest;
 
 export const OPENAI_PATH = '/openai';
 /** This is below `MAX_PROMPT_BYTES`. Base64 adds a third to an image's size. */
-const BODY_LIMIT = '16mb';
+const BODY_LIMIT = 16 << 20;
 const MAX_TEXT_BYTES = 3 << 20;
 const TOO_LARGE = new ApiError(
   413,
@@ -217,8 +219,10 @@ function listModels({ driver: { node } }: LiveNode): { readonly id: string }[] {
 }
 
 function handleError(onError: (error: unknown) => void): ErrorRequestHandler {
-  return (error: { status?: number; type?: string }, request, response, next) => {
+  return (error: { status?: number }, request, response, next) => {
     if (error instanceof Denied) return sendDenied(request, response, error);
+    if (error instanceof ShareUsed)
+      return sendDenied(request, response, new Denied(429, 'OVERLOADED', error.message, 1_000));
     const status = error.status ?? 500;
     if (status >= 500) onError(error);
     // Express then destroys the connection, so the client does not take a partial stream for a complete one.
@@ -226,13 +230,7 @@ function handleError(onError: (error: unknown) => void): ErrorRequestHandler {
     if (error instanceof ApiError) return sendApiError(response, error);
     if (status >= 500) return sendApiError(response, new ApiError(500, 'internal', 'The gateway failed.'));
     if (status === 413) return sendApiError(response, TOO_LARGE);
-    sendApiError(
-      response,
-      new ApiError(
-        status,
-        'invalid_json',
-        `Cannot read the request: ${describeBodyError(error, BODY_LIMIT)}.`,
-      ),
-    );
+    const cause = error instanceof BodyError ? error.message : 'it is malformed';
+    sendApiError(response, new ApiError(status, 'invalid_json', `Cannot read the request: ${cause}.`));
   };
 }

@@ -23,13 +23,13 @@ import { nameOf, sendError, sendRefused } from '../base/http-replies.ts';
 import { IdempotencyKeys, requestIdOfKey } from '../base/idempotency-keys.ts';
 import { fieldsOf, fromJson, JsonError, parseJson, toJson } from '../../base/json-shape.ts';
 import type { LiveNode } from '../../node/live-node.ts';
-import { packParcel, PARCEL_TYPE, readParcel, tooLarge } from '../base/pod-parcel.ts';
+import { packParcel, PARCEL_TYPE, readParcel } from '../base/pod-parcel.ts';
+import { BODY_MISMATCH, readJson } from '../base/json-body.ts';
+import { streamBody } from '../base/request-body.ts';
 import { ChunkOrder, type Turn } from './chunk-order.ts';
 import { readOptionsOf, readWriteHead, type WriteHead, type WritePart } from './pod-fields.ts';
 import type { PodOutcome, PodRequests } from './pod-requests.ts';
 import {
-  BODY_MISMATCH,
-  readDocument,
   Refusal,
   sendRequestError,
   SignatureError,
@@ -96,10 +96,7 @@ class PodHandlers {
     let head: WriteHead | null = null;
     let turn: Turn | undefined;
     try {
-      const announced = Number(request.headers['content-length'] ?? 0);
-      if (announced > MAX_CONTENT_BYTES + DOCUMENT_LIMIT) throw tooLarge(MAX_CONTENT_BYTES);
-      // Keep the connection open, so that a client that is refused mid-upload receives the reason.
-      const parts = request.iterator({ destroyOnReturn: false });
+      const parts = streamBody(request, MAX_CONTENT_BYTES + DOCUMENT_LIMIT);
       const { content, hash } = await readParcel(parts, MAX_CONTENT_BYTES, (json) => {
         head = readWriteHead(this.live, visit, part, json);
         if (head.chunk) turn = this.order.enter(head.chunk);
@@ -150,7 +147,7 @@ class PodHandlers {
     const visit = this.authenticator.admit(request, response);
     if (visit === null) return;
     try {
-      const json = await readDocument(request, visit, DOCUMENT_LIMIT);
+      const json = await readJson(request, DOCUMENT_LIMIT);
       const policy = fromJson(podPolicyShape, json, this.live.ids.forStrangers, 'policy') as PodPolicy;
       this.checkSamePod(visit, policy.terms.owner, policy.terms.number);
       const outcome = await this.ask(visit, kinds.POD_RULE, { policy, ...timeOf(visit) });
@@ -165,10 +162,7 @@ class PodHandlers {
     const visit = this.authenticator.admit(request, response);
     if (visit === null) return;
     try {
-      const { told: submitted, taken } = fieldsOf(
-        await readDocument(request, visit, DOCUMENT_LIMIT),
-        'consent',
-      );
+      const { told: submitted, taken } = fieldsOf(await readJson(request, DOCUMENT_LIMIT), 'consent');
       const ids = this.live.ids.forStrangers;
       const { owner, number } = visit;
       const body = {
@@ -190,7 +184,7 @@ class PodHandlers {
     const visit = this.authenticator.admit(request, response);
     if (visit === null) return;
     try {
-      const { signature } = fieldsOf(await readDocument(request, visit, DOCUMENT_LIMIT), 'deletion');
+      const { signature } = fieldsOf(await readJson(request, DOCUMENT_LIMIT), 'deletion');
       if (typeof signature !== 'string' || signature.length > 256)
         throw new JsonError('deletion.signature: the signature of the owner is expected');
       const { owner, number } = visit;
