@@ -8,6 +8,7 @@
  * so a plain-text prompt is never taken for a payload.
  */
 import { randomFillSync } from 'node:crypto';
+import { parseWithImages, stringifyBetween } from '../inference/image-json.ts';
 import { isAllReasoning, type Output, type Task, type TextDelta } from '../inference/task.ts';
 import {
   createKey,
@@ -168,15 +169,14 @@ function encode(
   data: readonly Uint8Array[] = [],
   salt?: Uint8Array,
 ): Buffer {
-  const json = JSON.stringify(header);
-  const dataAt = HEADER_AT + Buffer.byteLength(json);
-  const bytes = Buffer.alloc(data.reduce((sum, part) => sum + part.length, dataAt));
+  const dataBytes = data.reduce((sum, part) => sum + part.length, 0);
+  const bytes = stringifyBetween(HEADER_AT, header, dataBytes);
+  const dataAt = bytes.length - dataBytes;
   MAGIC.copy(bytes);
   bytes[MAGIC.length] = TYPES.indexOf(type);
   if (salt === undefined) randomFillSync(bytes, SALT_AT, SALT_BYTES);
   else bytes.set(salt.subarray(0, SALT_BYTES), SALT_AT);
   bytes.writeUInt32LE(dataAt - HEADER_AT, LENGTH_AT);
-  bytes.write(json, HEADER_AT);
   let at = dataAt;
   for (const part of data) {
     bytes.set(part, at);
@@ -193,9 +193,7 @@ function decode(type: PayloadType, bytes: Uint8Array): { header: Record<string, 
 
 function parseObject(bytes: Uint8Array): Record<string, unknown> {
   try {
-    const value: unknown = JSON.parse(
-      Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length).toString('utf8'),
-    );
+    const value = parseWithImages(Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length));
     if (typeof value === 'object' && value !== null) return value as Record<string, unknown>;
   } catch {
     // The parser's message quotes the text, so it is not passed on.

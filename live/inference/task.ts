@@ -1,4 +1,5 @@
 /** Inference jobs and their results. Local ONNX models and upstream servers both implement `Backend`. */
+import { ImageText } from './image-json.ts';
 
 /** Generation settings. An absent field takes the default of the model or of the upstream server. */
 export interface Sampling {
@@ -31,14 +32,20 @@ export interface TextDelta extends TextDetails {
   readonly text: string;
 }
 
+type ImageUrl = string | ImageText;
+
+/** The longest media type has 255 characters. */
+const IMAGE_PREFIX_LENGTH = 300;
+
 /** A part of a message in OpenAI's chat format. `url` must satisfy `isInlineImage`. */
 export type ContentPart =
   | { readonly type: 'text'; readonly text: string }
-  | { readonly type: 'image_url'; readonly image_url: { readonly url: string; readonly detail?: string } };
+  | { readonly type: 'image_url'; readonly image_url: { readonly url: ImageUrl; readonly detail?: string } };
 
 /** Returns true for a URL that contains its image. An upstream server would fetch any other URL. */
-export function isInlineImage(url: unknown): url is string {
-  return typeof url === 'string' && /^data:image\/[\w.+-]+;base64,/.test(url);
+export function isInlineImage(url: unknown): url is ImageUrl {
+  if (typeof url !== 'string' && !(url instanceof ImageText)) return false;
+  return /^data:image\/[\w.+-]+;base64,/.test(url.slice(0, IMAGE_PREFIX_LENGTH).toString());
 }
 
 /** A function call in OpenAI's format. */
@@ -115,7 +122,7 @@ export type Task =
     };
 
 /** Returns the URLs of a task's images. */
-export function imagesOf(task: Task): string[] {
+export function imagesOf(task: Task): ImageUrl[] {
   const parts = task.kind === 'chat' ? task.messages.flatMap((message) => message.parts ?? []) : [];
   return parts.flatMap((part) => (part.type === 'text' ? [] : [part.image_url.url]));
 }

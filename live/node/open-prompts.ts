@@ -6,6 +6,8 @@ import { refsOf } from '../net/content-transfer.ts';
 import type { Driver } from './driver.ts';
 
 const SWEEP_MS = 1_000;
+/** A prompt of this size starts a sweep, so that the photos of finished requests do not pile up. */
+const LARGE_BYTES = 1024 * 1024;
 /** The longest time that a request is assumed to wait in the driver's inbox. */
 const INBOX_MS = 30_000;
 
@@ -25,7 +27,8 @@ export class OpenPrompts {
   /** Call this for every envelope from the network or from a user, as it enters the inbox. */
   track(envelope: Envelope): void {
     if (envelope.kind !== ASK && envelope.kind !== RUN && envelope.kind !== CROSS) return;
-    for (const { hash } of refsOf(envelope)) {
+    for (const { hash, sizeBytes } of refsOf(envelope)) {
+      if (sizeBytes > LARGE_BYTES && !this.arrivals.has(hash)) this.sweep();
       this.arrivals.set(hash, performance.now());
       this.contents.pin(hash);
     }

@@ -2,6 +2,7 @@
 import { Agent, type OutgoingHttpHeaders } from 'node:http';
 import { Agent as TlsAgent } from 'node:https';
 import { openRequest } from '../base/http-client.ts';
+import { stringifyInParts } from '../inference/image-json.ts';
 import { errorOf, parseObject, UpstreamError } from './errors.ts';
 
 export interface Limits {
@@ -83,12 +84,14 @@ export class Connection {
       return Promise.reject(new UpstreamError('the connection to the upstream server is closed'));
     const { connectMs, maxResponseBytes } = this.limits;
     return new Promise((resolve, reject) => {
+      const parts = json === undefined ? [] : stringifyInParts(json);
+      const sizeBytes = parts.reduce((sum, part) => sum + part.length, 0);
       const request = openRequest(this.origin, {
         method: json === undefined ? 'GET' : 'POST',
         agent: this.agent,
         timeout: idleMs,
         path,
-        headers: this.#headers,
+        headers: { ...this.#headers, ...(sizeBytes > 0 && { 'content-length': sizeBytes }) },
       });
       let isSettled = false;
       let hasResponse = false;
@@ -147,7 +150,8 @@ export class Connection {
           settle(new UpstreamError('the upstream server closed the connection in mid-response')),
         );
       });
-      request.end(JSON.stringify(json));
+      for (const part of parts) request.write(part);
+      request.end();
     });
   }
 

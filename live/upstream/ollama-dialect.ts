@@ -70,7 +70,9 @@ function messagesOf(messages: readonly ChatMessage[]): object[] {
   return messages.map(({ role, content, parts, reasoning, name, toolCalls, toolCallId }) => ({
     role,
     content: parts?.flatMap((part) => (part.type === 'text' ? part.text : [])).join('\n') ?? content,
-    images: parts?.flatMap((part) => (part.type === 'text' ? [] : part.image_url.url.replace(/^.*?,/, ''))),
+    images: parts?.flatMap((part) =>
+      part.type === 'text' ? [] : part.image_url.url.slice(part.image_url.url.indexOf(',') + 1),
+    ),
     thinking: reasoning,
     tool_calls: toolCalls?.map(({ id, function: called }) => {
       const parsed = parseObject(called.arguments || '{}');

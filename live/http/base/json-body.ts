@@ -14,19 +14,21 @@ const VALUE_BYTES = 64;
 const BYTE_ORDER_MARK = Buffer.from('\ufeff');
 const CHARSET = /;\s*charset="?([^\s";]+)/i;
 
+type Parser = (json: Buffer) => unknown;
+
 /** The size of each body that `readJson` has read, after decompression. */
 export const bodySizes = new WeakMap<object, number>();
 
 /** Returns middleware that sets `request.body` if the request is labelled as JSON. */
-export function jsonReader(limit: number): RequestHandler {
+export function jsonReader(limit: number, parse?: Parser): RequestHandler {
   return async (request, _response, next) => {
-    if (request.is('application/json')) request.body = await readJson(request, limit);
+    if (request.is('application/json')) request.body = await readJson(request, limit, parse);
     next();
   };
 }
 
 /** Reads a body and checks it against its signed hash, if any. An empty body is `{}`. Rejects with BodyError or ShareUsed. */
-export async function readJson(request: Request, limit: number): Promise<unknown> {
+export async function readJson(request: Request, limit: number, parse?: Parser): Promise<unknown> {
   const charset = CHARSET.exec(request.get('Content-Type') ?? '')?.[1] ?? 'utf-8';
   if (charset.toLowerCase() !== 'utf-8') throw new BodyError(415, 'the body is not in UTF-8');
   const bytes = await readBody(request, limit);
@@ -37,7 +39,7 @@ export async function readJson(request: Request, limit: number): Promise<unknown
     const values = checkStructure(bytes, 'the body');
     if (values > MAX_VALUES) throw new JsonError(`the body has more than ${MAX_VALUES} values`);
     await reserve(request, bytes.length + values * VALUE_BYTES);
-    return bytes.length === 0 ? {} : parseJson(withoutByteOrderMark(bytes), 'the body');
+    return bytes.length === 0 ? {} : parseJson(withoutByteOrderMark(bytes), 'the body', parse);
   } catch (error) {
     throw error instanceof JsonError ? new BodyError(400, error.message) : error;
   }

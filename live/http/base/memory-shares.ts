@@ -8,11 +8,11 @@ import { NOBODY, type Peer } from '../../../core/kernel/peers.ts';
 
 const MIB = 1024 * 1024;
 const TOTAL_BYTES = 64 * MIB;
-const SHARE_BYTES = 16 * MIB;
+const SHARE_BYTES = 12 * MIB;
 /** A request of this size never waits. Its connection's buffers are as large, and connections are limited. */
 export const SMALL_BYTES = 64 * 1024;
 /** Each waiting request occupies those buffers, so a caller may have only this many. */
-const MAX_WAITING = 64;
+const MAX_WAITING = 128;
 const MAX_WAIT_MS = 30_000;
 
 export class ShareUsed extends Error {

@@ -42,7 +42,7 @@ export async function readBody(request: Request, limit: number): Promise<Buffer>
 
 /** Yields the body as it arrives. A compressed body reserves the whole limit, and so does a chunked one that is not small. */
 export async function* streamBody(request: Request, limit: number): AsyncGenerator<Buffer> {
-  const announced = Number(request.headers['content-length'] ?? 0);
+  const announced = announcedBytesOf(request);
   if (announced > limit) throw tooLarge(limit);
   await reserve(request, isCompressed(request) ? limit : announced);
   let size = 0;
@@ -74,9 +74,20 @@ async function readDecompressed(request: Request, limit: number): Promise<Buffer
 }
 
 async function readRaw(request: Request, limit: number): Promise<Buffer> {
+  const announced = announcedBytesOf(request);
   const chunks: Buffer[] = [];
-  for await (const chunk of streamBody(request, limit)) chunks.push(chunk);
-  return Buffer.concat(chunks);
+  let body: Buffer | undefined;
+  let size = 0;
+  for await (const chunk of streamBody(request, limit)) {
+    // Copying each chunk at once halves the memory that the body needs.
+    if (announced > 0) size += chunk.copy((body ??= Buffer.allocUnsafe(announced)), size);
+    else chunks.push(chunk);
+  }
+  return body?.subarray(0, size) ?? Buffer.concat(chunks);
+}
+
+function announcedBytesOf({ headers }: Request): number {
+  return Number(headers['content-length'] ?? 0);
 }
 
 function encodingOf({ headers }: Request): string {

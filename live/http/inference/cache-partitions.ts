@@ -1,5 +1,6 @@
 /** Names the partition of the prompt cache that a request may use (R6.1-7). */
 import { createHmac, randomBytes } from 'node:crypto';
+import { stringifyInParts } from '../../inference/image-json.ts';
 import type { Task } from '../../inference/task.ts';
 
 /**
@@ -10,7 +11,9 @@ const SECRET = randomBytes(32);
 
 /** Returns an opaque name that is equal only for equal parts. */
 export function partitionOf(...parts: readonly unknown[]): string {
-  return createHmac('sha256', SECRET).update(JSON.stringify(parts)).digest('hex').slice(0, 32);
+  const hmac = createHmac('sha256', SECRET);
+  for (const bytes of stringifyInParts(parts)) hmac.update(bytes);
+  return hmac.digest('hex').slice(0, 32);
 }
 
 /** A completion has no turns, so the beginning of its prompt identifies it. */

@@ -87,7 +87,8 @@ function readPart(part: unknown, path: string): ContentPart {
   if (type !== 'image_url' && type !== 'input_image')
     throw unsupportedParameter(path, 'Send only text and images');
   const fields = readFields(part, path, ['type', 'image_url', 'detail', ...ECHOED_FIELDS]);
-  const image = typeof fields['image_url'] === 'string' ? { url: fields['image_url'] } : fields['image_url'];
+  const given = fields['image_url'];
+  const image = typeof given === 'string' || isInlineImage(given) ? { url: given } : given;
   const { url, detail = fields['detail'] } = readFields(image, `${path}.image_url`, ['url', 'detail']);
   if (!isInlineImage(url))
     throw unsupportedParameter(path, 'Nodes do not fetch URLs, so send the image as data:image/png;base64,…');

@@ -5,6 +5,7 @@ import { memoryOf } from '../../../core/models/registry.ts';
 import type { Answer } from '../../../core/schema/kinds.ts';
 import { CANCELLED, OK, UNKNOWN_OUTCOME } from '../../../core/schema/outcomes.ts';
 import { COMMUNITY } from '../../../core/trust/attestation.ts';
+import { parseWithImages } from '../../inference/image-json.ts';
 import { imagesOf } from '../../inference/task.ts';
 import type { LiveNode } from '../../node/live-node.ts';
 import { disconnectSignal, keepAlive, maxDeadlineMsOf, readOutput } from '../inference/answers.ts';
@@ -74,7 +75,7 @@ export function openAiRouter(live: LiveNode, { user, keys, metrics, open, onErro
     retryAfterMs: 1_000,
   });
   const guard = open.guard((response) => sendApiError(response, busy));
-  const readJson = jsonReader(BODY_LIMIT);
+  const readJson = jsonReader(BODY_LIMIT, parseWithImages);
   for (const [path, read] of Object.entries(READERS))
     if (user !== null && keys !== null)
       router.post(path, guard, readJson, serve(live, user, keys, metrics, read));
