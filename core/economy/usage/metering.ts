@@ -9,6 +9,14 @@ import type { Answer } from '../../schema/request-bodies.ts';
 import { useShape, type UsageRecord } from '../ledger/documents.ts';
 import { subscriptionOf, tariffAt } from '../ledger/accounts.ts';
 import { nameOf, nameOfStep } from '../ledger/names.ts';
+import {
+  addToBatch,
+  BATCH,
+  batchOrderShape,
+  isBatchAwaited,
+  onBatchOrder,
+  type BatchOrder,
+} from './batches.ts';
 import { handOverUses, usageHoldings } from './handover.ts';
 import { idOfUse, rankRequest } from './quotas.ts';
 import { tokensOf } from '../ledger/records.ts';
@@ -77,6 +85,20 @@ export const usage: Feature<Usage, UsageRecord> = {
       body: useShape,
       class: REQUESTS,
       costUs: 5,
+    },
+    {
+      kind: BATCH,
+      operation: 'batch',
+      direction: 'HTTP server → gateway',
+      section: 'R2-7',
+      body: batchOrderShape,
+      class: REQUESTS,
+      costUs: 10,
+      sentBy: 'NETWORK',
+      on: (step, order: BatchOrder, envelope) => {
+        const pending = onBatchOrder(step, order, envelope);
+        if (pending !== null) sign(step, pending.use, pending);
+      },
     },
     {
       kind: USES_PUSH,
@@ -154,6 +176,7 @@ export const usage: Feature<Usage, UsageRecord> = {
     const { origin, acceptedWallUs = step.now.wallUs } = request;
     if (!isCounted(step, origin) && !isCounted(step, origin, acceptedWallUs)) return false;
     const use = useOf(step, request, answer, acceptedWallUs);
+    if (addToBatch(step, request, use)) return false;
     sign(step, use, { use, originBoot: request.originBoot, n: request.n, isNew: true });
     return true;
   },
@@ -247,7 +270,8 @@ function releaseHeldAnswer(step: UsageStep, id: string, holder: Peer): void {
   usage.pending.delete(id);
   const { use, originBoot, n, isNew } = found;
   const { subscriber } = use;
-  if (step.release({ origin: subscriber, originBoot, n })) {
+  const request = { origin: subscriber, originBoot, n };
+  if (step.release(request) || isBatchAwaited(step, request)) {
     const asked = { from: subscriber, origin: subscriber, originBoot, n, attempt: 0 };
     step.reply(asked, RECEIPT, use);
     queueForKeepers(step, use, [holder], { isResent: !isNew });

@@ -49,6 +49,10 @@ export type Pending = Readonly<Of<typeof pendingShape>>;
 /** `pending` is null if no answer is waiting. */
 const signingShape = record({ use: shared(useShape), pending: optional(pendingShape) });
 
+/** A split batch; see batches.ts. `use` sums its answered parts, and is null until one of them is billable. */
+const batchShape = record({ subscriber: peer, use: optional(shared(useShape)), deadlineUs: integer });
+export type Batch = Of<typeof batchShape>;
+
 /** Maximum recorded holders of a usage record, including this node. */
 const MAX_HOLDERS = 16;
 /** A record that some keeper still lacks, and the nodes that have stored it. A keeper may already have a resent record. */
@@ -80,6 +84,8 @@ export const usageShape = record({
   /** Keyed by signing request id. */
   signing: table(integer, signingShape),
   pending: table(documentId, pendingShape),
+  /** Keyed by the batch's number. */
+  batches: table(integer, batchShape),
   fresh: table(documentId, freshShape),
   /** Keyed by write id. */
   writes: table(integer, writeShape),
@@ -102,6 +108,7 @@ export function usageOf(step: UsageStep): Usage {
     resends: new Map(),
     signing: new Map(),
     pending: new Map(),
+    batches: new Map(),
     fresh: new Map(),
     writes: new Map(),
     strangers: { day: 0, requests: 0 },
