@@ -58,6 +58,11 @@ const BENCHMARKS: Record<string, Benchmark> = {
       'idle cost, memory, copy rate and chat latency of live pod hosts  [--only PART] [--pods N] [--megabytes M] [--seconds S]',
     load: () => import('./pods.ts'),
   },
+  photos: {
+    summary:
+      "a gateway's memory under one member's chats with photos, and another member's chats  [--chats N] [--worker]",
+    load: () => import('./photos.ts'),
+  },
   folders: {
     summary:
       'CPU time to upload and delete many small files, compared with another release  [--baseline DIR] [--files N]',
