@@ -31,6 +31,8 @@ interface Held {
   usedMs: number;
   /** A pinned blob is never evicted and does not expire. */
   isPinned?: boolean;
+  /** True once a node has downloaded the whole answer, which may then be evicted at once. */
+  isDelivered?: boolean;
   /** The blob does not expire before this time. */
   untilMs?: number;
 }
@@ -64,6 +66,13 @@ export class Contents {
   put(bytes: Uint8Array): Ref | null {
     const content = { hash: hashBytes(bytes), sizeBytes: bytes.length, keyId: 0 };
     return this.keep(content, bytes) ? content : null;
+  }
+
+  /** Like `put`, but exceeds the memory limit if it must, because the model's work would otherwise be lost. */
+  putResult(bytes: Uint8Array): Ref {
+    const content = { hash: hashBytes(bytes), sizeBytes: bytes.length, keyId: 0 };
+    if (!this.keep(content, bytes)) this.add(content.hash, bytes);
+    return content;
   }
 
   /** Like `put`, for a user's write to a pod. Deliver the request at once, because the blob has no owner until then. */
@@ -129,8 +138,7 @@ export class Contents {
     if (bytes.length > (payloadType(bytes) === 'task' ? MAX_PROMPT_BYTES : MAX_CHUNK_BYTES)) return false;
     // Photos must leave room for answers and for other users' text.
     if (!this.makeRoom(bytes.length + (bytes.length > MAX_CHUNK_BYTES ? MAX_CHUNK_BYTES : 0))) return false;
-    this.held.set(content.hash, { bytes, usedMs: performance.now() });
-    this.totalBytes += bytes.length;
+    this.add(content.hash, bytes);
     return true;
   }
 
@@ -148,6 +156,23 @@ export class Contents {
     if (payloadType(found.bytes) === 'task') this.forget(hash);
   }
 
+  /** Notes that a node has downloaded a blob. A prompt is still needed, because a retry may go to another node. */
+  noteDelivered(hash: string): void {
+    const found = this.held.get(hash);
+    if (found !== undefined && payloadType(found.bytes) === 'answer') found.isDelivered = true;
+  }
+
+  /** Returns true if a blob is in memory and may not be evicted yet. */
+  isNeeded(hash: string): boolean {
+    const found = this.held.get(hash);
+    if (found === undefined) return false;
+    if (found.isPinned === true) return true;
+    const type = payloadType(found.bytes);
+    const neededMs = type === null ? HOLD_MS : type === 'task' ? PROMPT_NEEDED_MS : OUTPUT_NEEDED_MS;
+    const isRecent = performance.now() - found.usedMs <= neededMs;
+    return isRecent && found.isDelivered !== true && this.files?.has(hash) !== true;
+  }
+
   /** Postpones a blob's expiry. It may still be evicted when memory is full. */
   prolong(hash: string, extraMs: number): void {
     const found = this.held.get(hash);
@@ -162,6 +187,11 @@ export class Contents {
     this.totalBytes -= found.bytes.length;
   }
 
+  private add(hash: string, bytes: Uint8Array): void {
+    this.held.set(hash, { bytes, usedMs: performance.now() });
+    this.totalBytes += bytes.length;
+  }
+
   private offerPod(content: Ref, bytes: Uint8Array): Ref | null {
     return bytes.length <= MAX_CONTENT_BYTES && this.pods.offer('relayed', content, bytes) ? content : null;
   }
@@ -169,13 +199,9 @@ export class Contents {
   /** Evicts blobs that are also on disk or no longer needed, in LRU order. Returns false if there is still no room. */
   private makeRoom(size: number): boolean {
     if (this.totalBytes + size > this.maxTotalBytes) this.onFull();
-    const nowMs = performance.now();
-    for (const [hash, { bytes, usedMs, isPinned = false }] of this.held) {
+    for (const hash of this.held.keys()) {
       if (this.totalBytes + size <= this.maxTotalBytes) break;
-      if (isPinned) continue;
-      const type = payloadType(bytes);
-      const neededMs = type === null ? HOLD_MS : type === 'task' ? PROMPT_NEEDED_MS : OUTPUT_NEEDED_MS;
-      if (nowMs - usedMs > neededMs || this.files?.has(hash) === true) this.forget(hash);
+      if (!this.isNeeded(hash)) this.forget(hash);
     }
     return this.totalBytes + size <= this.maxTotalBytes;
   }

@@ -13,6 +13,7 @@ import { MAX_DEADLINE_US, MAX_STREAM_US } from '../../core/schema/request-spec.t
 import {
   InvalidRequest,
   type Backend,
+  type EmbedTask,
   type InferenceResult,
   type TextDelta,
   type TextDetails,
@@ -21,6 +22,7 @@ import { UpstreamBusy } from '../upstream/errors.ts';
 import { MAX_CONTENT_BYTES, type Contents } from './contents.ts';
 import type { Respond } from './device.ts';
 import {
+  ANSWER_HEADER_BYTES,
   decodeTask,
   decodeText,
   decryptPayload,
@@ -28,8 +30,10 @@ import {
   encodePiece,
   encryptPayload,
   MalformedPayload,
+  MAX_VECTOR_BYTES,
   type SentTask,
 } from './payloads.ts';
+import { ResultRoom, type Settle } from './result-room.ts';
 import type { Agreement } from './encryption.ts';
 import { because, type Reason } from '../../core/wording/reason.ts';
 
@@ -52,12 +56,14 @@ export interface Route {
 export class InferenceJobs {
   private readonly contents: Contents;
   private readonly agreement: Agreement;
+  private readonly room: ResultRoom;
   private readonly running = new Map<number, AbortController>();
 
   /** `agreement` is the node's key for agents' encrypted results. */
   constructor(contents: Contents, agreement: Agreement) {
     this.contents = contents;
     this.agreement = agreement;
+    this.room = new ResultRoom(contents);
   }
 
   /** Responds with any number of pieces, and then with exactly one INFERRED. Never rejects. */
@@ -85,8 +91,10 @@ export class InferenceJobs {
       return true;
     });
     let inferred: Inferred;
+    let settle: Settle | undefined;
     try {
       const { cachePartition, ...task } = this.readTask(infer);
+      if (task.kind === 'embed') settle = await this.room.reserve(boundResultBytes(task), controller.signal);
       const result = await backend.run({
         model,
         task,
@@ -109,6 +117,7 @@ export class InferenceJobs {
     } catch (error) {
       inferred = failureOfError(provider, error);
     }
+    settle?.(inferred.answer);
     clearTimeout(timer);
     pieces.close();
     this.running.delete(job);
@@ -139,7 +148,7 @@ export class InferenceJobs {
   private store({ model, prompt, resultKey }: Infer, result: InferenceResult): Inferred {
     const { output, promptTokens, generatedTokens, provider, computeUs } = result;
     const counts = { promptTokens, generatedTokens, provider, computedUs: computeUs, error: '' };
-    // Nobody reads a trial job's answer, and a full content buffer must not count against the version.
+    // Nobody reads a trial job's answer.
     if (prompt.hash === TRIAL_PROMPT.hash) return { answer: prompt, ...counts };
     const plain = encodeAnswer({ model, output });
     // Also encrypt for this node, because the agent's next step may need this result, even after a restart.
@@ -150,10 +159,12 @@ export class InferenceJobs {
         'invalid_value',
         'The answer would exceed 4 MiB. Send fewer inputs in each request.',
       );
-    const answer = this.contents.put(bytes);
-    if (answer === null) throw new Error("the node's content buffer is full");
-    return { answer, ...counts };
+    return { answer: this.contents.putResult(bytes), ...counts };
   }
+}
+
+function boundResultBytes({ inputs }: EmbedTask): number {
+  return Math.min(MAX_CONTENT_BYTES, ANSWER_HEADER_BYTES + inputs.length * MAX_VECTOR_BYTES);
 }
 
 /** Batches streamed text: the first piece is sent at once, and then at most one piece per interval. */

@@ -31,6 +31,10 @@ export type PayloadType = (typeof TYPES)[number];
 /** Additional authenticated data, which keeps agents' results apart from pod contents. */
 const RESULT_CONTEXT = 'agent result';
 
+/** Bounds for estimating the size of embeddings: an answer without its vectors, and a vector of 8,192 dimensions. */
+export const ANSWER_HEADER_BYTES = 4_096;
+export const MAX_VECTOR_BYTES = 8_192 * Float32Array.BYTES_PER_ELEMENT;
+
 /** A task as a gateway sends it. */
 export type SentTask = Task & { readonly cachePartition?: string };
 

@@ -3,7 +3,7 @@
  * files and `openai/`. Routes validate a request, authenticate it with `Authenticator`, and pass it to the core as an
  * envelope.
  */
-import express, { type ErrorRequestHandler, type Express, type Response } from 'express';
+import express, { type ErrorRequestHandler, type Express, type Request, type Response } from 'express';
 import { isStarted } from '../../core/membership/members.ts';
 import { READY, type Node } from '../../core/node/node-state.ts';
 import type { Refused } from '../../core/schema/kinds.ts';
@@ -85,7 +85,7 @@ export function createHttp(
   const authenticator = new Authenticator(live);
   app.use(checkProtocol);
   app.use(createGuard(live, authenticator));
-  app.use(memory.track((request) => callerOf(request)?.peer));
+  app.use(memory.track(memoryShareOf));
   const keys = user === null ? null : new KeyRequests(live, user);
   app.use(OPENAI_PATH, openAiRouter(live, { user, keys, metrics, open, onError }));
   app.use(
@@ -148,6 +148,11 @@ export function createHttp(
   });
   app.use(handleError(live, onError));
   return app;
+}
+
+/** An answer can take minutes, so inference has a share apart from the caller's uploads. Anonymous callers count as one. */
+function memoryShareOf(request: Request): string {
+  return `${callerOf(request)?.peer} ${request.path.toLowerCase().startsWith(OPENAI_PATH)}`;
 }
 
 /** @param mayExplain false for strangers, because the reason lists the addresses of members */

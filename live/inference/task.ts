@@ -121,6 +121,8 @@ export type Task =
       readonly upstream: UpstreamFields;
     };
 
+export type EmbedTask = Extract<Task, { kind: 'embed' }>;
+
 /** Returns the URLs of a task's images. */
 export function imagesOf(task: Task): ImageUrl[] {
   const parts = task.kind === 'chat' ? task.messages.flatMap((message) => message.parts ?? []) : [];

@@ -1,9 +1,9 @@
 /** Translates to and from Ollama's native API. Its OpenAI routes silently drop text that exceeds the context. */
-import { InvalidRequest, type ChatMessage, type UpstreamFields } from '../inference/task.ts';
+import { InvalidRequest, type ChatMessage, type EmbedTask, type UpstreamFields } from '../inference/task.ts';
 import { CompletionStream } from './completion-stream.ts';
 import { isObject, objectsIn } from './config.ts';
 import { errorOf, malformed, parseObject } from './errors.ts';
-import { forcedTool, type EmbedTask, type GenerateTask } from './openai-dialect.ts';
+import { forcedTool, type GenerateTask } from './openai-dialect.ts';
 
 export function ollamaEmbeddingRequest({ inputs, dimensions, truncate }: EmbedTask, model: string): object {
   return { model, input: inputs, dimensions, truncate: truncate === true };

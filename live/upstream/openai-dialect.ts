@@ -4,12 +4,12 @@ import {
   InvalidRequest,
   UPSTREAM_FIELDS,
   type ChatMessage,
+  type EmbedTask,
   type Task,
   type UpstreamFields,
 } from '../inference/task.ts';
 import { isObject, type UpstreamConfig } from './config.ts';
 
-export type EmbedTask = Extract<Task, { kind: 'embed' }>;
 export type GenerateTask = Extract<Task, { kind: 'chat' | 'complete' }>;
 
 export function embeddingRequest(

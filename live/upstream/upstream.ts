@@ -2,6 +2,7 @@
 import { randomUUID } from 'node:crypto';
 import {
   imagesOf,
+  type EmbedTask,
   InvalidRequest,
   isInlineImage,
   type Backend,
@@ -32,7 +33,7 @@ import {
   OllamaStream,
   unsupported,
 } from './ollama-dialect.ts';
-import { completionRequest, embeddingRequest, type EmbedTask, type GenerateTask } from './openai-dialect.ts';
+import { completionRequest, embeddingRequest, type GenerateTask } from './openai-dialect.ts';
 import { checkCloudName, identify, ignoreLastingError, inspectOllama, readOllamaContext } from './probes.ts';
 import { simplifyRoles } from './strict-roles.ts';
 

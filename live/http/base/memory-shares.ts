@@ -4,7 +4,6 @@
  */
 import type { IncomingMessage } from 'node:http';
 import type { Request, RequestHandler } from 'express';
-import { NOBODY, type Peer } from '../../../core/kernel/peers.ts';
 
 const MIB = 1024 * 1024;
 const TOTAL_BYTES = 64 * MIB;
@@ -24,7 +23,7 @@ export class ShareUsed extends Error {
 }
 
 interface Holder {
-  readonly caller: Peer;
+  readonly caller: string;
   bytes: number;
   isEnded: boolean;
 }
@@ -50,14 +49,14 @@ export function reservedBytesOf(request: IncomingMessage): number {
 export class MemoryShares {
   /** Number of requests that found no room. */
   refused = 0;
-  private readonly bytesByCaller = new Map<Peer, number>();
+  private readonly bytesByCaller = new Map<string, number>();
   /** In order of arrival. */
   private readonly waiters = new Set<Waiter>();
 
-  /** Returns middleware that lets later handlers call `reserve`. Anonymous requests have one share together. */
-  track(callerOf: (request: Request) => Peer | undefined): RequestHandler {
+  /** Returns middleware that lets later handlers call `reserve`. Requests share if `callerOf` gives them the same name. */
+  track(callerOf: (request: Request) => string): RequestHandler {
     return (request, response, next) => {
-      const holder = { caller: callerOf(request) ?? NOBODY, bytes: 0, isEnded: false };
+      const holder = { caller: callerOf(request), bytes: 0, isEnded: false };
       holders.set(request, { shares: this, holder });
       const { socket } = request;
       const release = (): void => {
@@ -133,7 +132,7 @@ export class MemoryShares {
     else this.bytesByCaller.set(holder.caller, heldBytes);
   }
 
-  private bytesOf(caller: Peer): number {
+  private bytesOf(caller: string): number {
     return this.bytesByCaller.get(caller) ?? 0;
   }
 }

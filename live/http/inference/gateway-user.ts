@@ -30,6 +30,7 @@ import { decodePiece, encodeTask } from '../../devices/payloads.ts';
 import { imagesOf, type Task, type TextDelta, type TextDetails } from '../../inference/task.ts';
 import type { Reply } from '../agents/agent-calls.ts';
 import { AgentOwner } from '../agents/agent-owner.ts';
+import { BatchBills } from './batch-bills.ts';
 import { conversationOf, partitionOf } from './cache-partitions.ts';
 import { IdempotencyKeys, requestIdOfKey } from '../base/idempotency-keys.ts';
 import type { Identity } from '../../base/identity.ts';
@@ -56,6 +57,8 @@ export interface InferenceRequest {
 export interface Client {
   /** How much of the deadline has already passed. */
   readonly waitedMs?: number;
+  /** For a part of a split batch: the batch's number, from `BatchBills`. */
+  readonly batch?: number | undefined;
   /** Aborted when the client disconnects. The request is cancelled once no client waits for it (R5.3-6). */
   readonly signal?: AbortSignal;
   /** Receives the pieces of a streamed answer in order. The final answer may contain more text than the pieces did. */
@@ -118,6 +121,7 @@ export class GatewayUser implements LocalUser {
   readonly unanswered = new Map<string, number>();
   /** The default user's agents. */
   readonly owner: AgentOwner;
+  readonly batches: BatchBills;
   private readonly live: LiveNode;
   private readonly onEnded: (ending: RequestOutcome) => void;
   private readonly open = new Map<string, PendingRequest>();
@@ -136,11 +140,12 @@ export class GatewayUser implements LocalUser {
     const rememberMs = live.driver.node.config.parameters.rememberUs / 1_000;
     this.keys = new IdempotencyKeys(rememberMs);
     this.keysOfOthers = new IdempotencyKeys(rememberMs);
+    this.batches = new BatchBills(live.driver);
     this.owner = new AgentOwner(live, identity, this.keys, () => this.nextN++);
   }
 
   get openCount(): number {
-    return this.open.size;
+    return this.open.size + this.batches.openCount;
   }
 
   /** Submits a request. While it is remembered, the same key returns the same outcome (R5.3-2) or, if misused, throws KeyReused. */
@@ -148,7 +153,7 @@ export class GatewayUser implements LocalUser {
     const known = key === null ? undefined : this.keys.find(key, question);
     const n = known ?? this.nextN++;
     if (key !== null && known === undefined) this.keys.remember(key, n, question, this.extraMsOf(question));
-    const asked = { person: this.peer, boot: this.live.bootNumber, n };
+    const asked = { person: this.peer, boot: client.batch ?? this.live.bootNumber, n };
     return this.keepForRetry(key, this.begin(asked, question, client, known !== undefined));
   }
 
@@ -165,7 +170,8 @@ export class GatewayUser implements LocalUser {
     const name =
       key === null ? null : JSON.stringify([key, question.model, question.task, question.maxTokens]);
     const personId = this.live.ids.idOf(person);
-    const asked = { person, ...requestIdOfKey(personId, name) };
+    const { boot, n } = requestIdOfKey(personId, name);
+    const asked = { person, boot: client.batch ?? boot, n };
     if (key !== null && !isKnown)
       this.keysOfOthers.remember(place, asked.n, question, this.extraMsOf(question));
     // The usage record's id contains the prompt's hash, so a retry through another gateway must use the same salt (R2-7).
@@ -184,7 +190,9 @@ export class GatewayUser implements LocalUser {
   }
 
   /** Handles a reply. Returns false if no open request matches it. */
-  hear({ kind, to, origin, originBoot, n, body }: Envelope): boolean {
+  hear(envelope: Envelope): boolean {
+    if (this.batches.hear(envelope)) return true;
+    const { kind, to, origin, originBoot, n, body } = envelope;
     const id = keyOf({ person: origin, boot: originBoot, n });
     const open = this.open.get(id);
     // Messages about the request to other nodes also pass through here.
@@ -203,6 +211,7 @@ export class GatewayUser implements LocalUser {
   /** Ends all open requests with UNKNOWN_OUTCOME. */
   close(): void {
     for (const id of [...this.open.keys()]) this.end(id, UNKNOWN_OUTCOME, null, null);
+    this.batches.stop();
     this.owner.calls.close();
   }
 

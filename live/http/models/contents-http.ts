@@ -69,7 +69,7 @@ async function serveContent(
     if (bytes !== undefined) await send(bytes, 0);
     else if ((await contents.podStore?.read(pod!, content, send)) !== true)
       return response.headersSent ? void response.destroy() : sendGone(response);
-    response.end();
+    response.end(() => end === sizeBytes - 1 && contents.noteDelivered(content.hash));
   } catch {
     // The receiver has closed the connection.
   }

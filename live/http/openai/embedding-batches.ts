@@ -1,11 +1,20 @@
-/** Splits a large batch of texts into consecutive requests, because one answer holds at most 4 MiB. */
+/** Embeds a batch of texts. A large one is split into consecutive requests, because one answer holds at most 4 MiB. */
+import type { Request } from 'express';
+import type { Peer } from '../../../core/kernel/peers.ts';
 import { MAX_CONTENT_BYTES } from '../../devices/contents.ts';
-import type { Output, Task } from '../../inference/task.ts';
+import { ANSWER_HEADER_BYTES, MAX_VECTOR_BYTES } from '../../devices/payloads.ts';
+import type { EmbedTask, Output, Task } from '../../inference/task.ts';
+import { reserve, reservedBytesOf, ShareUsed } from '../base/memory-shares.ts';
+import { ApiError } from '../base/openai-errors.ts';
+import type { BatchBill, BatchBills } from '../inference/batch-bills.ts';
 import type { RequestOutcome } from '../inference/gateway-user.ts';
 
-/** The vectors' size is unknown until the first answer. This many fit even with 8,192 dimensions. */
-const FIRST_PART_TEXTS = 127;
-const HEADER_BYTES = 4_096;
+/** Only an answer shows the size of the model's vectors, so the first part assumes the largest. */
+const FIRST_PART_TEXTS = textsPerPart(MAX_VECTOR_BYTES);
+
+const NOT_RECORDED = new ApiError(503, 'not_ready', 'The gateway could not record the usage. Retry later.', {
+  retryAfterMs: 1_000,
+});
 
 export interface Served {
   readonly ending: RequestOutcome;
@@ -13,23 +22,72 @@ export interface Served {
   readonly output: Output | null;
 }
 
-/** Runs any task through `ask`. Returns the joined result of all parts, or that of the first part that fails. */
-export async function askInParts(task: Task, ask: (part: Task) => Promise<Served>): Promise<Served> {
-  if (task.kind !== 'embed') return ask(task);
-  const vectors: Float32Array[] = [];
-  let contextTokens = 0;
-  let count = FIRST_PART_TEXTS;
-  for (;;) {
-    const inputs = task.inputs.slice(vectors.length, vectors.length + count);
-    const { ending, output } = await ask({ ...task, inputs });
-    if (ending.answer === null || output?.kind !== 'embeddings') return { ending, output: null };
-    vectors.push(...output.vectors);
-    contextTokens += ending.answer.contextTokens;
-    if (vectors.length === task.inputs.length)
-      return {
-        ending: { ...ending, answer: { ...ending.answer, contextTokens } },
-        output: { ...output, vectors },
-      };
-    count = Math.max(1, Math.floor((MAX_CONTENT_BYTES - HEADER_BYTES) / vectors[0].byteLength));
+export interface BatchRequest {
+  readonly request: Request;
+  readonly person: Peer;
+  readonly model: string;
+  readonly task: EmbedTask;
+  leftMs(): number;
+  /** Runs one part. `batch` is the number of the batch, if it is split. */
+  ask(part: Task, batch?: number): Promise<Served>;
+}
+
+export class EmbeddingBatches {
+  private readonly bills: BatchBills;
+  /** The size of each model's last vectors, from which the next batch's memory is estimated. */
+  private readonly vectorBytes = new Map<string, number>();
+
+  constructor(bills: BatchBills) {
+    this.bills = bills;
   }
+
+  /** Passes the joined result of all parts to `deliver`, or that of the first part that fails. Only the former is billed. */
+  async serve(batch: BatchRequest, deliver: (served: Served) => Promise<void>): Promise<void> {
+    if (batch.task.inputs.length <= FIRST_PART_TEXTS) return deliver(await this.askInParts(batch));
+    const bill = this.bills.begin(batch.person, batch.leftMs());
+    if (bill === null) throw new ShareUsed();
+    try {
+      const served = await this.askInParts(batch, bill);
+      if (served.output !== null && !(await this.charge(batch, bill))) throw NOT_RECORDED;
+      await deliver(served);
+    } finally {
+      this.bills.close(bill);
+    }
+  }
+
+  /** A client that disconnects before the record is stored pays nothing. */
+  private charge({ request }: BatchRequest, bill: BatchBill): Promise<boolean> {
+    if (request.res!.closed) return Promise.resolve(false);
+    request.res!.once('close', () => this.bills.close(bill));
+    return this.bills.charge(bill);
+  }
+
+  private async askInParts(batch: BatchRequest, bill?: BatchBill): Promise<Served> {
+    const { request, model, task } = batch;
+    const bodyBytes = reservedBytesOf(request);
+    const vectors: Float32Array[] = [];
+    let contextTokens = 0;
+    let vectorBytes = this.vectorBytes.get(model) ?? MAX_VECTOR_BYTES;
+    let count = FIRST_PART_TEXTS;
+    for (;;) {
+      await reserve(request, bodyBytes + task.inputs.length * vectorBytes, batch.leftMs());
+      const inputs = task.inputs.slice(vectors.length, vectors.length + count);
+      const { ending, output } = await batch.ask({ ...task, inputs }, bill?.originBoot);
+      if (ending.answer === null || output?.kind !== 'embeddings') return { ending, output: null };
+      vectors.push(...output.vectors);
+      contextTokens += ending.answer.contextTokens;
+      vectorBytes = vectors[0]!.byteLength;
+      if (task.dimensions === undefined) this.vectorBytes.set(model, vectorBytes);
+      if (vectors.length === task.inputs.length)
+        return {
+          ending: { ...ending, answer: { ...ending.answer, contextTokens } },
+          output: { ...output, vectors },
+        };
+      count = textsPerPart(vectorBytes);
+    }
+  }
+}
+
+function textsPerPart(vectorBytes: number): number {
+  return Math.max(1, Math.floor((MAX_CONTENT_BYTES - ANSWER_HEADER_BYTES) / vectorBytes));
 }

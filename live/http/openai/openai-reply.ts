@@ -1,4 +1,5 @@
 /** Writes an answer on an OpenAI route, as one JSON body or as server-sent events. */
+import { pipeline } from 'node:stream/promises';
 import type { Response } from 'express';
 import type { Answer } from '../../../core/schema/kinds.ts';
 import type { Output, TextDelta, TextDetails } from '../../inference/task.ts';
@@ -22,6 +23,8 @@ export interface TextFormat {
 }
 
 const COMMENT = ': keep-alive\n\n';
+const JSON_TYPE = 'application/json; charset=utf-8';
+const SLICE_CHARACTERS = 256 * 1024;
 
 export class ApiReply {
   /** The text that has been sent in events. */
@@ -64,8 +67,7 @@ export class ApiReply {
     this.isIdle = true;
   }
 
-  finish(output: Output, counts: TokenCounts): void {
-    if (output.kind === 'embeddings') return this.sendEmbeddings(output.vectors, counts.contextTokens);
+  finish(output: TextOutput, counts: TokenCounts): void {
     if (!this.request.isStreamed) return this.sendJson(this.format.body(output, counts));
     const text = output.text.slice(this.streamed.length);
     const reasoning = output.reasoning?.slice(this.reasoningSent) ?? '';
@@ -80,20 +82,30 @@ export class ApiReply {
     else sendApiError(this.response, error);
   }
 
-  private sendEmbeddings(vectors: readonly Float32Array[], tokens: number): void {
-    const data = vectors.map((vector, index) => ({
-      object: 'embedding',
-      index,
-      embedding: this.request.isBase64
+  /** Encodes the vectors as the client reads them, because their JSON is up to five times their size. */
+  async sendEmbeddings(vectors: readonly Float32Array[], tokens: number): Promise<void> {
+    this.response.setHeader('Content-Type', JSON_TYPE);
+    // The only possible failure is that the client disconnects.
+    await pipeline(this.encodeEmbeddings(vectors, tokens), this.response).catch(() => undefined);
+  }
+
+  private *encodeEmbeddings(vectors: readonly Float32Array[], tokens: number): Generator<string> {
+    let text = '{"object":"list","data":[';
+    for (const [index, vector] of vectors.entries()) {
+      const embedding = this.request.isBase64
         ? Buffer.from(vector.buffer, vector.byteOffset, vector.byteLength).toString('base64')
-        : [...vector],
-    }));
+        : [...vector];
+      text += (index === 0 ? '' : ',') + JSON.stringify({ object: 'embedding', index, embedding });
+      if (text.length < SLICE_CHARACTERS) continue;
+      yield text;
+      text = '';
+    }
     const usage = { prompt_tokens: tokens, total_tokens: tokens };
-    this.sendJson({ object: 'list', data, model: this.request.model, usage });
+    yield `${text}],"model":${JSON.stringify(this.request.model)},"usage":${JSON.stringify(usage)}}`;
   }
 
   /** Avoids `response.json`, which hashes the body for an ETag that no client can use. */
   private sendJson(body: object): void {
-    this.response.setHeader('Content-Type', 'application/json; charset=utf-8').end(JSON.stringify(body));
+    this.response.setHeader('Content-Type', JSON_TYPE).end(JSON.stringify(body));
   }
 }

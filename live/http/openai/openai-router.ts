@@ -6,12 +6,12 @@ import type { Answer } from '../../../core/schema/kinds.ts';
 import { CANCELLED, OK, UNKNOWN_OUTCOME } from '../../../core/schema/outcomes.ts';
 import { COMMUNITY } from '../../../core/trust/attestation.ts';
 import { parseWithImages } from '../../inference/image-json.ts';
-import { imagesOf } from '../../inference/task.ts';
+import { imagesOf, type Task } from '../../inference/task.ts';
 import type { LiveNode } from '../../node/live-node.ts';
 import { disconnectSignal, keepAlive, maxDeadlineMsOf, readOutput } from '../inference/answers.ts';
 import type { KeyRequests } from '../access/api-key-access.ts';
 import { Denied, sendDenied } from '../access/denied.ts';
-import { askInParts } from './embedding-batches.ts';
+import { EmbeddingBatches, type Served } from './embedding-batches.ts';
 import type { Client, GatewayUser } from '../inference/gateway-user.ts';
 import { callerOf } from '../access/guard.ts';
 import { nameOf, requestIdOf } from '../base/http-replies.ts';
@@ -119,6 +119,7 @@ function serve(
   read: Reader,
 ): RequestHandler {
   const items = new RecentItems();
+  const batches = new EmbeddingBatches(user.batches);
   return async (request, response) => {
     const caller = callerOf(request);
     const recent = items.of(`${caller?.peer} ${caller?.key?.id}`);
@@ -150,29 +151,51 @@ function serve(
     };
     const release = caller?.key && (await keys.admit(caller.key, question, null, client.signal));
     if (isStreamed) keepAlive(response, () => reply.keepAlive());
-    const { ending, output } = await askInParts(task, async (partTask) => {
+    const waitedMs = (): number => performance.now() - arrivalMsOf(response);
+    const ask = async (partTask: Task, batch?: number): Promise<Served> => {
       const part = { ...question, task: partTask };
-      const waiter = { ...client, waitedMs: performance.now() - arrivalMsOf(response) };
-      const outcome = await (caller === undefined
+      const waiter = { ...client, batch, waitedMs: waitedMs() };
+      const ending = await (caller === undefined
         ? user.ask(part, null, waiter)
         : caller.key === undefined
           ? user.askFor(caller.peer, part, null, waiter)
           : keys.ask(caller.key, part, null, waiter));
-      metrics.observe((outcome.endedWallUs - outcome.askedWallUs) / 1_000_000);
-      return { ending: outcome, output: readOutput(live, outcome, reply.streamed) };
-    }).finally(release);
-    const hasStreamed = ending.firstTokenUs !== undefined;
-    if (!response.headersSent) response.setHeader('x-request-id', headerValue(requestIdOf(live, ending)));
-    if (ending.answer === null || output === null)
-      return reply.fail(
-        errorOfOutcome(ending.code === OK ? { ...ending, code: UNKNOWN_OUTCOME } : ending, hasStreamed),
-      );
-    // OpenAI has no finish reason for a cancelled answer, which must not look complete.
-    if (output.kind === 'text' && output.finishReason === 'cancelled')
-      return reply.fail(errorOfOutcome({ ...ending, code: CANCELLED }, hasStreamed));
-    if (!response.headersSent) setSource(live, response, ending.answer);
-    reply.finish(output, ending.answer);
+      metrics.observe((ending.endedWallUs - ending.askedWallUs) / 1_000_000);
+      const output = readOutput(live, ending, reply.streamed);
+      // These routes have no idempotency keys, so no retry will ask for the answer again.
+      if (output !== null) live.contents.forget(ending.answer!.answer.hash);
+      return { ending, output };
+    };
+    const deliver = (served: Served): Promise<void> => sendServed(live, response, reply, served);
+    const person = caller?.peer ?? user.peer;
+    const leftMs = (): number => question.deadlineMs - waitedMs();
+    try {
+      if (task.kind === 'embed') await batches.serve({ request, person, model, task, leftMs, ask }, deliver);
+      else await deliver(await ask(task));
+    } finally {
+      release?.();
+    }
   };
+}
+
+async function sendServed(
+  live: LiveNode,
+  response: Response,
+  reply: ApiReply,
+  { ending, output }: Served,
+): Promise<void> {
+  const hasStreamed = ending.firstTokenUs !== undefined;
+  if (!response.headersSent) response.setHeader('x-request-id', headerValue(requestIdOf(live, ending)));
+  if (ending.answer === null || output === null)
+    return reply.fail(
+      errorOfOutcome(ending.code === OK ? { ...ending, code: UNKNOWN_OUTCOME } : ending, hasStreamed),
+    );
+  // OpenAI has no finish reason for a cancelled answer, which must not look complete.
+  if (output.kind === 'text' && output.finishReason === 'cancelled')
+    return reply.fail(errorOfOutcome({ ...ending, code: CANCELLED }, hasStreamed));
+  if (!response.headersSent) setSource(live, response, ending.answer);
+  if (output.kind === 'text') reply.finish(output, ending.answer);
+  else await reply.sendEmbeddings(output.vectors, ending.answer.contextTokens);
 }
 
 /** The default terms are those of the API key. Without a key, they are the gateway's default regions and `community` trust. */
@@ -225,7 +248,7 @@ function handleError(onError: (error: unknown) => void): ErrorRequestHandler {
     if (error instanceof ShareUsed)
       return sendDenied(request, response, new Denied(429, 'OVERLOADED', error.message, 1_000));
     const status = error.status ?? 500;
-    if (status >= 500) onError(error);
+    if (status >= 500 && !(error instanceof ApiError)) onError(error);
     // Express then destroys the connection, so the client does not take a partial stream for a complete one.
     if (response.headersSent) return next(error);
     if (error instanceof ApiError) return sendApiError(response, error);
