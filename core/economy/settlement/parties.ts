@@ -3,7 +3,8 @@ import { hashDocument } from '../../kernel/document-codec.ts';
 import type { Peer } from '../../kernel/peers.ts';
 import { peer as peerShape, record } from '../../kernel/shape.ts';
 import type { Node } from '../../feature/node.ts';
-import { sendRoute, sessionWith } from '../../peering/sessions.ts';
+import { agreementWith } from '../../peering/agreements.ts';
+import { isSessionLive, sendRoute, sessionWith } from '../../peering/sessions.ts';
 import type { Genesis } from '../../schema/admission-documents.ts';
 import { isRemoved, termsOf } from '../../trust/genesis.ts';
 import { documentId } from '../ledger/documents.ts';
@@ -107,6 +108,20 @@ function bridgesOf(step: SettlementStep, cluster: string): Peer[] {
 /** Returns the bridges of both clusters, except this one. */
 export function otherBridgesOf(step: SettlementStep, { left, right }: Account): Peer[] {
   return [...bridgesOf(step, left), ...bridgesOf(step, right)].filter((bridge) => bridge !== step.node.self);
+}
+
+/** Returns true if the two clusters' peering is in force. */
+export function isPeered({ node, now }: Pick<SettlementStep, 'node' | 'now'>, account: Account): boolean {
+  return agreementWith(node, node.bridge!.agreements, counterpartyOf(node, account), now) !== null;
+}
+
+/** Returns the other cluster's bridges with which this one has a live session. */
+export function listConnected({ node, now }: SettlementStep, account: Account): Peer[] {
+  const cluster = counterpartyOf(node, account);
+  const { sessions } = node.bridge!.sessions;
+  return sessions
+    .filter((one) => one.genesis === cluster && isSessionLive(node, one, now))
+    .map(({ peer }) => peer);
 }
 
 const placeShape = record({ left: documentId, right: documentId, bridge: peerShape });

@@ -2,10 +2,8 @@
 import type { Peer } from '../../kernel/peers.ts';
 import { SECOND_US } from '../../kernel/time.ts';
 import { liveMembersOf } from '../../membership/members.ts';
-import { agreementWith } from '../../peering/agreements.ts';
-import { isSessionLive } from '../../peering/sessions.ts';
 import { monthOf, startOfMonth } from '../billing/calendar.ts';
-import { counterpartyOf, rankBridges } from './parties.ts';
+import { isPeered, listConnected, rankBridges } from './parties.ts';
 import type { AccountState, SettlementStep } from './state.ts';
 import { listUnsettled, periodUntil } from './unsettled.ts';
 
@@ -45,19 +43,8 @@ export function reviewPeriod(step: SettlementStep, held: AccountState): void {
 }
 
 /** Returns false if this bridge's disk or a missing connection prevents a statement. An ended peering has no sessions. */
-function isAbleToSign(step: SettlementStep, held: AccountState): boolean {
-  const { node, now } = step;
-  const isPeered =
-    agreementWith(node, node.bridge!.agreements, counterpartyOf(node, held.account), now) !== null;
-  return held.writing === 0 && (!isPeered || listConnected(step, held).length > 0);
-}
-
-function listConnected({ node, now }: SettlementStep, { account }: AccountState): Peer[] {
-  const cluster = counterpartyOf(node, account);
-  const { sessions } = node.bridge!.sessions;
-  return sessions
-    .filter((one) => one.genesis === cluster && isSessionLive(node, one, now))
-    .map(({ peer }) => peer);
+function isAbleToSign(step: SettlementStep, { account, writing }: AccountState): boolean {
+  return writing === 0 && (!isPeered(step, account) || listConnected(step, account).length > 0);
 }
 
 /** Returns true if this bridge should offer the statement that is due. Taking turns makes rival statements rare. */
@@ -74,7 +61,7 @@ export function isOwnTurn(step: SettlementStep, { account, overdueRounds }: Acco
 /** Returns the bridge of `right` for the next attempt. Attempts rotate among the connected ones, if there are any. */
 export function chooseCountersigner(step: SettlementStep, held: AccountState): Peer | undefined {
   const ranked = rankBridges(step, held.account, held.account.right);
-  const connected = listConnected(step, held);
+  const connected = listConnected(step, held.account);
   const choices = connected.length === 0 ? ranked : ranked.filter((bridge) => connected.includes(bridge));
   return choices[held.attempts % choices.length];
 }

@@ -49,7 +49,15 @@ import {
   type SettlementPage,
   type SettlementStatus,
 } from './messages.ts';
-import { counterpartyOf, isOwnBridge, isParty, mayRead, otherBridgesOf } from './parties.ts';
+import {
+  counterpartyOf,
+  isOwnBridge,
+  isParty,
+  isPeered,
+  listConnected,
+  mayRead,
+  otherBridgesOf,
+} from './parties.ts';
 import { keyOfRemittance } from './payments.ts';
 import { nextPeriodUs, reviewPeriod } from './periods.ts';
 import { onStatement, onStatementSigned, reconcile, onPage } from './reconciliation.ts';
@@ -353,7 +361,8 @@ function runDueWork(step: SettlementStep): void {
     if (isRound) runRound(step, held);
     reconcile(step, held);
     const againUs = held.reading !== null || held.offer !== null ? now.monoUs + STEP_US : NEVER_US;
-    state.nextUs = Math.min(state.nextUs, sendCopies(step, held), againUs, limitOf(step, held));
+    const catchUpUs = startCatchingUp(step, held);
+    state.nextUs = Math.min(state.nextUs, sendCopies(step, held), againUs, catchUpUs, limitOf(step, held));
   }
 }
 
@@ -364,6 +373,17 @@ function runRound(step: SettlementStep, held: AccountState): void {
   reviewPeriod(step, held);
   updateArrears(step, held);
   syncWith(step, held, otherBridgesOf(step, held.account), !isCaughtUp(held));
+}
+
+/** After a start, asks for the partner's list as soon as there is a session. Returns the time of the next attempt. */
+function startCatchingUp(step: SettlementStep, held: AccountState): number {
+  const { monoUs } = step.now;
+  if (held.missing !== null || !isPeered(step, held.account)) return NEVER_US;
+  if (monoUs >= held.nextListUs) {
+    held.nextListUs = monoUs + STEP_US;
+    syncWith(step, held, listConnected(step, held.account), true);
+  }
+  return held.nextListUs;
 }
 
 /** Returns the monotonic time at which the notice period ends. If it has ended, applies the service limit. */

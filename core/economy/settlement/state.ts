@@ -100,6 +100,8 @@ const accountStateShape = record({
   nextCopyUs: integer,
   /** The batches that this bridge lacked when it started. Null until the other cluster has listed its batches. */
   missing: optional(batchVersionsShape),
+  /** The earliest time to ask for that list again. */
+  nextListUs: integer,
   /** All statements signed by both sides, oldest first. */
   statements: list(shared(statementShape), MAX_STATEMENTS),
   /** Items of the most recent statements, by statement number. */
@@ -225,6 +227,7 @@ export function openAccount(step: SettlementStep, account: Account): AccountStat
     uncopied: [],
     nextCopyUs: 0,
     missing: null,
+    nextListUs: 0,
     statements: [],
     settled: new Map(),
     remittances: new Map(),

@@ -1,10 +1,9 @@
 /** `GET /v1/settlements`: a bridge's record of debts between its cluster and others, for the cluster's operators only. */
 import type { Express } from 'express';
 import { isOperator } from '../../../core/economy/ledger/accounts.ts';
-import { counterpartyName, counterpartyOf } from '../../../core/economy/settlement/parties.ts';
+import { counterpartyName, isPeered } from '../../../core/economy/settlement/parties.ts';
 import { accountsOf, type AccountState } from '../../../core/economy/settlement/state.ts';
 import { isCaughtUp } from '../../../core/economy/settlement/sync.ts';
-import { agreementWith } from '../../../core/peering/agreements.ts';
 import { describeAccount, describeEntries, type SettlementReport } from './settlement-report.ts';
 import type { LiveNode } from '../../node/live-node.ts';
 import { sendError } from '../base/http-replies.ts';
@@ -52,10 +51,8 @@ export function describeSettlements(live: LiveNode, entriesOf?: number): Settlem
 function describeCatchUp(live: LiveNode): string | null {
   const { node } = live.driver;
   const now = live.driver.readClocks();
-  const isPeered = ({ account }: AccountState): boolean =>
-    agreementWith(node, node.bridge!.agreements, counterpartyOf(node, account), now) !== null;
   const names = listAccounts(live)
-    .filter((held) => !isCaughtUp(held) && isPeered(held))
+    .filter((held) => !isCaughtUp(held) && isPeered({ node, now }, held.account))
     .map(({ account }) => counterpartyName(node, account));
   if (names.length === 0) return null;
   return `${live.config.name} has not yet compared its records with ${[...new Set(names)].join(', ')} since it started`;

@@ -115,7 +115,7 @@ describe('settlement of debts between clusters (R2-9)', () => {
     trade.rig.advance(30 * SECOND_US);
     expect((await readAs('operator 1 of spain')).incomplete).to.match(/has not yet compared its records/);
     trade.heal();
-    trade.rig.advance(30 * SECOND_US);
+    trade.rig.advance(7 * SECOND_US);
     expect((await readAs('operator 1 of spain')).incomplete).to.equal(null);
   });
 });
