@@ -6,7 +6,7 @@ import { spawnSync } from 'node:child_process';
 import { fileURLToPath } from 'node:url';
 
 // Writes to a stalled disk must not take every thread. Older versions of Node have started the pool by now.
-process.env.UV_THREADPOOL_SIZE ??= '16';
+process.env.UV_THREADPOOL_SIZE ??= '64';
 
 const home = fileURLToPath(new URL('..', import.meta.url));
 const built = new URL('../dist/bundle/start.js', import.meta.url);

@@ -18,8 +18,8 @@ const PIECE_BYTES = 512 * 1024;
 /** These errors say nothing about the file. */
 const TEMPORARY = new Set(['EMFILE', 'ENFILE', 'ENOMEM', 'EAGAIN']);
 const RETRY_MS = 1_000;
-/** Half of the thread pool that cli/watershed.js asks for, so that a stalled disk leaves threads to resolve host names. */
-const MAX_CHANGES = 8;
+/** Fewer than the pool that cli/watershed.js asks for, so that a stalled disk leaves threads to resolve host names. */
+const MAX_CHANGES = 56;
 
 /** Receives the bytes that start at offset `at`. The buffer is reused once the result has settled. */
 export type TakePiece = (piece: Uint8Array, at: number) => Promise<void> | void;
