@@ -24,7 +24,7 @@ import { NUMBER_OFFSETS } from '../base/request-numbers.ts';
 const DAY_US = 24 * 3_600 * 1_000_000;
 /** Number of attempts at one gateway before an owner tries the next gateway. */
 const TRIES_PER_GATEWAY = 4;
-export const TOKENS_PER_USE = 100;
+const TOKENS_PER_USE = 100;
 /** A key is used once per second, at each gateway in turn, this many times. */
 const USES = 12;
 /** Every third use of a key with a quota is a burst, with this many requests at each gateway. */
@@ -62,6 +62,7 @@ export interface OwnedKey {
   unverifiedAt: readonly Machine[];
   tries: number;
   uses: number;
+  readonly tokensPerUse: number;
   reservations: Reservation[];
   /** The tokens of the requests that gateways have admitted under the key's quota. */
   servedTokens: number;
@@ -121,6 +122,7 @@ export class KeyOwners {
       unverifiedAt: [],
       tries,
       uses: 0,
+      tokensPerUse: TOKENS_PER_USE,
       reservations: [],
       servedTokens: 0,
       dueUs: nowUs,

@@ -1,4 +1,3 @@
-import { TOKENS_PER_USE } from '../../../people/economy/key-owners.ts';
 import type { World } from '../../../world/world.ts';
 import { WALL_EPOCH_US } from '../../../base/clocks.ts';
 import { hadGatewayFault } from '../../fault-model/history.ts';
@@ -14,12 +13,12 @@ export class KeyQuotaCheck extends Guarantee {
   readonly watches = { ticks: true } as const;
 
   override onTick(world: World): void {
-    for (const { cluster, grant, servedTokens } of world.orders.keyOwners.keys) {
+    for (const { cluster, grant, servedTokens, tokensPerUse } of world.orders.keyOwners.keys) {
       const { quotaTokens, issuedWallUs, label } = grant;
       if (quotaTokens === null || servedTokens === 0) continue;
       if (hadGatewayFault(world, cluster, issuedWallUs - WALL_EPOCH_US - RECOVERY_US)) continue;
       this.checked++;
-      if (servedTokens >= quotaTokens + TOKENS_PER_USE)
+      if (servedTokens >= quotaTokens + tokensPerUse)
         this.violate(
           world,
           `the API key "${label}" was served ${servedTokens} tokens with a quota of ${quotaTokens}`,

@@ -139,6 +139,25 @@ describe('API keys in a live cluster', function () {
     expect(new Set(refusals)).to.deep.equal(new Set(['INSUFFICIENT_QUOTA']));
   });
 
+  it('ends the reservations of streams on the OpenAI routes', async () => {
+    const apiKey = await create('streams --quota 400');
+    const client = new OpenAI({ baseURL: `${one}/openai/v1`, apiKey, maxRetries: 0 });
+    const messages = [{ role: 'user' as const, content: QUESTION.text }];
+    // The quota covers the tokens of all these chats, but the reservations of only a few.
+    const chats = Array.from({ length: 6 }, async () => {
+      const stream = await client.chat.completions.create({
+        model: CHAT,
+        messages,
+        max_tokens: 2,
+        stream: true,
+      });
+      let reason: string | null | undefined;
+      for await (const { choices } of stream) reason ??= choices[0]?.finish_reason;
+      return reason;
+    });
+    expect(await Promise.all(chats)).to.deep.equal(Array(6).fill('length'));
+  });
+
   it('accepts a key at a gateway that was down when the key was created', async () => {
     await federation.kill('france/two');
     const token = /^wsk_\w+/.exec((await key('create missed')).output)![0];
@@ -150,10 +169,14 @@ describe('API keys in a live cluster', function () {
     expect(await until(() => isRefused(token, two, 200), 20_000)).to.equal(true);
   });
 
-  it('rejects many unknown keys at once', async () => {
+  it('rejects a flood of unknown keys with less than one step of the core for each', async () => {
+    const countSteps = async () =>
+      Number(/^watershed_steps_total\S* (\d+)/m.exec(await (await fetch(`${two}/metrics`)).text())![1]);
+    const before = await countSteps();
     const unknown = (i: number) => `wsk_${String(i).padStart(64, '0')}_${'0'.repeat(64)}`;
-    const results = await Promise.all(Array.from({ length: 200 }, (_, i) => isRefused(unknown(i), two, 401)));
+    const results = await Promise.all(Array.from({ length: 400 }, (_, i) => isRefused(unknown(i), two, 401)));
     expect(results).not.to.include(false);
+    expect((await countSteps()) - before).to.be.below(results.length);
   });
 
   it('allows nothing but inference, and only with the whole secret', async () => {
