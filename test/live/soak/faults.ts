@@ -9,7 +9,7 @@ import { changePrice, PRICES, type Trade } from './clusters.ts';
 /** Longer than the timeout for failover, and than the time after which a member is suspected. */
 const FAULT_MS = 6_000;
 
-export interface Fault {
+interface Fault {
   readonly name: string;
   /** Starts the fault at once, and resolves when it is over. */
   readonly inject: () => Promise<unknown>;
@@ -19,6 +19,8 @@ export interface Fault {
   readonly kills?: 'consuming bridge' | 'serving bridge';
   /** The killed node's disk is lost too. */
   readonly losesDisk?: true;
+  /** The peering's price in the backup that replaces the disk. */
+  readonly restoredPrice?: number;
   readonly fillsDisk?: true;
 }
 
@@ -52,6 +54,7 @@ export function scheduleOf(trade: Trade, folder: string): Fault[] {
       inject: () => backup.restore(),
       kills: 'consuming bridge',
       losesDisk: true,
+      restoredPrice: PRICES[1],
     },
     { name: 'fill the consuming bridge’s disk', inject: () => fillDisk(consuming), fillsDisk: true },
     { name: 'pause the compute node', inject: () => pause(compute) },

@@ -11,8 +11,6 @@ const LOSS_MS = 1_000;
 const SIGNAL_MS = 100;
 /** A bridge names a new price once the partner's bridge has announced it in a heartbeat. This is three heartbeats. */
 const ANNOUNCEMENT_MS = 3_000;
-/** A serving bridge accepts a replaced price for this long. */
-const HONOURED_MS = 60_000;
 
 interface Served {
   readonly givenMicros: number;
@@ -162,16 +160,13 @@ export function findSettlementErrors(
   return [...errors, ...[...unmatched].map((entry) => `${JSON.stringify(entry)} fits no chat at its price`)];
 }
 
-/**
- * Returns the prices that may apply to a chat. A new price applies from the start of its change. The one that it replaces
- * ends with the announcement, except that a restored bridge may name it for as long as the partner honours it.
- */
+/** Returns the price in force, and the other prices that a bridge may have named because it lacked the newest terms. */
 function pricesOf({ startedMs, endedMs }: Chat, faults: readonly PastFault[]): number[] {
-  const isAfterRestore = faults.some(({ losesDisk, fromMs }) => losesDisk && fromMs <= endedMs);
-  const overlapMs = isAfterRestore ? HONOURED_MS : ANNOUNCEMENT_MS;
-  const changes = faults.filter(({ price, fromMs }) => price !== undefined && fromMs <= endedMs);
-  const replaced = changes.filter(({ untilMs }) => untilMs + overlapMs < startedMs).length;
-  return [PRICES[0], ...changes.map(({ price }) => price!)].slice(replaced);
+  const begun = faults.filter(({ fromMs }) => fromMs <= endedMs);
+  const isOver = ({ untilMs }: PastFault): boolean => untilMs + ANNOUNCEMENT_MS < startedMs;
+  const inForce = begun.findLast((fault) => fault.price !== undefined && isOver(fault))?.price ?? PRICES[0];
+  const others = begun.flatMap((fault) => (isOver(fault) ? [] : (fault.price ?? fault.restoredPrice ?? [])));
+  return [inForce, ...others];
 }
 
 function mayLose({ losesDisk, fromMs }: PastFault, { startedMs, endedMs }: Chat): boolean {
