@@ -1,5 +1,7 @@
 import { LEDGER_GOSSIP } from '../../core/economy/ledger/gossip.ts';
+import { ENTRIES } from '../../core/economy/settlement/copies.ts';
 import { SETTLEMENT_STATUS } from '../../core/economy/settlement/messages.ts';
+import { REMITTANCE_COPIES } from '../../core/economy/settlement/remittances.ts';
 import { USES_PUSH } from '../../core/economy/usage/replication.ts';
 import { documentOf } from '../../core/governance/log/archive.ts';
 import { entryShape, type Offer } from '../../core/governance/documents/documents.ts';
@@ -22,6 +24,8 @@ const FORGED_KINDS: readonly Kind[] = [
   USES_PUSH,
   RULINGS_GOSSIP,
   SETTLEMENT_STATUS,
+  ENTRIES,
+  REMITTANCE_COPIES,
   MODEL_NEWS,
   CLUSTER_NEWS,
   EVIDENCE,

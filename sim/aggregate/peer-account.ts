@@ -8,9 +8,11 @@ import { priceOfTokens } from './treasury.ts';
 
 const AT_ONCE: ResolvedPaying = { afterUs: 0, fromUs: 0, sharePpm: MICROS };
 
-/** The unpaid part of one month's statement. */
+/** One month's statement that is not fully paid. */
 interface Debt {
   readonly endUs: number;
+  readonly billedMicros: number;
+  /** The unpaid part. */
   micros: number;
   /** The part that the buyer will pay at `paysUs`. */
   plannedMicros: number;
@@ -57,7 +59,14 @@ export class PeerAccount {
     const micros = this.monthMicros - this.reverse.monthMicros;
     this.servedMicros.push(this.monthMicros);
     const paysUs = Math.max(fromUs, endUs + afterUs);
-    if (micros > 0) this.debts.push({ endUs, micros, plannedMicros: shareOf(micros, sharePpm), paysUs });
+    if (micros > 0)
+      this.debts.push({
+        endUs,
+        billedMicros: micros,
+        micros,
+        plannedMicros: shareOf(micros, sharePpm),
+        paysUs,
+      });
     if (this.buyer.status === 'insolvent') return;
     for (const debt of this.debts) if (debt.paysUs > endUs || !this.pay(debt)) break;
     this.debts = this.debts.filter((debt) => debt.micros > 0);
@@ -87,19 +96,21 @@ export class PeerAccount {
   isLimitedAt(us: number): boolean {
     if (this.debts.length === 0) return false;
     const { scenario, settings } = this.context;
-    const owed = [...this.unpaidAt(us, 1), ...this.reverse.unpaidAt(us, -1)];
+    const billed = this.debts.map(({ endUs, billedMicros }) => ({ endUs, micros: billedMicros }));
+    // Payments, and whatever the peer itself owes, cover the oldest statements first.
+    const credit = sumOf(billed, ({ micros }) => micros) - this.unpaidAt(us) + this.reverse.unpaidAt(us);
+    const owed = [{ endUs: -Infinity, micros: -credit }, ...billed];
     const served = sumOf(this.servedMicros.slice(-RECENT_STATEMENTS), (micros) => micros);
     const arrears = arrearsOf(owed, served, settings.currency, scenario.parameters, us);
     return arrears !== null && arrears.limitedWallUs <= us;
   }
 
   /** A payment is booked at the end of its month, but lifts a limit at its own time. */
-  private unpaidAt(us: number, sign: 1 | -1): Pick<Debt, 'endUs' | 'micros'>[] {
+  private unpaidAt(us: number): number {
     let fundsMicros = this.paying.isByLevy === true ? this.peer.treasury.levyFundMicros : Infinity;
-    return this.debts.map(({ endUs, micros, plannedMicros, paysUs }) => {
+    return sumOf(this.debts, ({ micros, plannedMicros, paysUs }) => {
       fundsMicros -= plannedMicros;
-      const isPaid = paysUs <= us && fundsMicros >= 0;
-      return { endUs, micros: sign * (isPaid ? micros - plannedMicros : micros) };
+      return paysUs <= us && fundsMicros >= 0 ? micros - plannedMicros : micros;
     });
   }
 }

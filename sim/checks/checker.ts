@@ -33,6 +33,8 @@ import type { WorldEvent } from '../base/world-events.ts';
 import type { Watcher, World } from '../world/world.ts';
 import { isSuspended } from './suspensions.ts';
 import { createExtensionInvariants } from './extension-invariants.ts';
+import { SettlementCompletenessCheck } from '../invariants/economy/settlement/completeness.ts';
+import { CrossingLog } from './crossing-log.ts';
 import { DiskTraffic } from './disk-traffic.ts';
 import { hostViews } from '../invariants/support/host-views.ts';
 
@@ -107,9 +109,11 @@ export class Checker implements Watcher {
   readonly coverage = new Coverage();
   /** @internal Counted only in runs with a recovery phase. */
   readonly progress: ProgressSeconds = { all: 0, settled: 0, recovering: 0 };
+  private readonly crossings = new CrossingLog();
   private readonly disks = new DiskTraffic();
   private readonly faultless: RecoveryWatch;
-  private readonly audit: FinalAuditCheck | undefined;
+  /** The checks for which a run continues after its duration. */
+  private readonly awaited: readonly (FinalAuditCheck | SettlementCompletenessCheck)[];
   private readonly goals: GoalWatch;
   private readonly checks: ActiveInvariants;
   private readonly dispatch: Dispatch;
@@ -125,7 +129,9 @@ export class Checker implements Watcher {
     this.invariants = invariants.filter((one) => !isSuspended(scenario, one));
     for (const one of this.invariants) if (one instanceof AssertedInvariant) this.asserted.set(one.name, one);
     this.faultless = new RecoveryWatch(scenario);
-    this.audit = this.invariants.find((one) => one instanceof FinalAuditCheck);
+    this.awaited = this.invariants.filter(
+      (one) => one instanceof FinalAuditCheck || one instanceof SettlementCompletenessCheck,
+    );
     this.goals = new GoalWatch(scenario.expectations.eventually ?? []);
     this.checks = selectInvariants(invariants, scenario, isChecking);
     this.dispatch = dispatchOf(invariants);
@@ -138,6 +144,7 @@ export class Checker implements Watcher {
     if (IS_CONTENT[kind] === 1) this.lineage.onHandled(world, envelope);
     if (kind === kinds.LOADED && envelope.from < 0)
       this.disks.note(world.machines[envelope.to], envelope.body.entries);
+    if (kind === kinds.ANSWER) this.crossings.onHandled(world, envelope);
     if (kind === kinds.REFUSED) this.coverage.onRefused(envelope.body);
     if (world.scenario.pods !== undefined) hostViews.onHandled(world, envelope);
     if (!isSentToClosedNode(world, envelope))
@@ -148,6 +155,7 @@ export class Checker implements Watcher {
     if (envelope.originBoot === NOISE_BOOT || isToTester(world, envelope)) return;
     const { kind } = envelope;
     if (IS_CONTENT[kind] === 1) this.lineage.onSent(world, envelope);
+    if (kind === kinds.ANSWER || kind === kinds.CROSS) this.crossings.onSent(world, envelope);
     if (kind === kinds.STORE && envelope.to < 0)
       this.disks.note(world.machines[envelope.from], envelope.body.writes);
     if (world.scenario.pods !== undefined) hostViews.onSent(world, envelope);
@@ -196,10 +204,10 @@ export class Checker implements Watcher {
     for (const one of this.invariants) one.onReleased?.(users.log.released, machines.length);
   }
 
-  /** True if the run should continue because the final audit or a recovery condition is pending, and nothing has failed. */
+  /** True if the run should continue because the final audit, a statement or a recovery condition is pending, and nothing has failed. */
   get isWaiting(): boolean {
     if (this.faultless.late().length > 0) return false;
-    return this.faultless.isWaiting || (this.audit?.isWaiting === true && !this.isBreached);
+    return this.faultless.isWaiting || (this.awaited.some(({ isWaiting }) => isWaiting) && !this.isBreached);
   }
 
   /** True once any invariant is violated. The verdict and its first reason can no longer change. */

@@ -72,6 +72,7 @@ function addMoney(facts: Facts, { features }: Node): void {
   for (const [subscriber, { records }] of usage?.accounts ?? [])
     if (records > 0) facts.set(`the number of usage records of subscriber ${subscriber}`, String(records));
   for (const [account, { batches, statements, settled, remittances }] of settlement?.accounts ?? []) {
+    if (batches.size + statements.length + remittances.size === 0) continue;
     const entries = [...batches].map(([name, batch]) => `${name}:${batch.entries.length}`);
     facts.set(`the usage entries of account ${account}`, listOf(entries));
     const items = [...settled.values()].flat(2).map(({ id }) => id);

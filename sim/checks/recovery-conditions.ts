@@ -4,7 +4,7 @@ import { openOperations, type Operation } from './open-operations.ts';
 import { unconvergedKeys } from './unmet-keys.ts';
 import { missingTestimony, missingRulings } from './unmet-trust.ts';
 import { FIND_UNMET, type FindUnmet } from './unmet.ts';
-import { unsettledMonths, unsignedMonths, missingLedgerEntries } from './unmet-money.ts';
+import { divergentAccounts, missingLedgerEntries } from './unmet-money.ts';
 import { missingExports } from './unmet-exports.ts';
 import {
   excessReplicas,
@@ -68,7 +68,6 @@ const STARTED_OPERATIONS: readonly FindUnmet[] = [
   missingRulings,
   unconvergedKeys,
   missingLedgerEntries,
-  unsignedMonths,
   outOfSyncAgents,
   pendingPolicies,
   uncertifiedDeletions,
@@ -92,8 +91,7 @@ const RECOVERY_GOALS: readonly RecoveryGoal[] = [
   { find: missingTestimony, withinUs: (of) => convergenceUs(of) + 2 * of.exchangeUs },
   { find: FIND_UNMET['sessions-up'], withinUs: (of) => of.sessionSilentUs + 3 * of.sessionUs + SLACK_US },
   { find: missingExports, withinUs: (of) => of.sessionSilentUs + 3 * of.sessionUs + 2 * SLACK_US },
-  // An entry recorded too late for one statement appears in the next month's.
-  { find: unsettledMonths, withinUs: (of) => of.billingMonthUs + convergenceUs(of) + 4 * SLACK_US },
+  { find: divergentAccounts, withinUs: (of) => convergenceUs(of) + 4 * SLACK_US },
   { find: FIND_UNMET['clusters-discovered'], withinUs: (of) => 2 * of.clusterRoundUs + SLACK_US },
   {
     find: (world, machines) =>

@@ -1,12 +1,13 @@
-import type { AccountState } from '../../core/economy/settlement/state.ts';
+import { keyOf } from '../../core/economy/settlement/state.ts';
 import { compareTexts } from '../../core/kernel/texts.ts';
 import { SECOND_US } from '../../core/kernel/time.ts';
 import { isHonest } from '../invariants/support/node-conditions.ts';
-import { WALL_EPOCH_US } from '../base/clocks.ts';
+import { hadByzantineBridge } from '../invariants/economy/settlement/agreed-prices.ts';
+import { tradesOf } from '../invariants/economy/settlement/crossings.ts';
 import type { Machine } from '../world/machine.ts';
 import type { World } from '../world/world.ts';
 import { arePeered } from './reachable-clusters.ts';
-import { flatMap, flatten } from '../invariants/support/lists.ts';
+import { flatMap } from '../invariants/support/lists.ts';
 import { isAvailable } from '../invariants/fault-model/recovery.ts';
 
 const MAX_REPORTED = 3;
@@ -38,71 +39,22 @@ export function missingLedgerEntries(world: World, machines: readonly Machine[])
   });
 }
 
-/** Checks that usage known to both clusters is settled, and that all their bridges have the statements and payments (R2-9). */
-export function unsettledMonths(world: World, machines: readonly Machine[]): string[] {
-  return flatMap(settleableAccounts(world, machines), (account) => {
-    const { between, all, held } = account;
-    const last = Math.max(...held.map((one) => one?.statements.length ?? 0));
-    const behind = flatMap(all, ({ spec }, i) =>
-      (held[i]?.statements.length ?? 0) < last
-        ? [`${spec.name} lacks a statement of ${between.join(' and ')}`]
-        : [],
-    );
-    const paid = flatMap(held, (one) => [...(one?.remittances.keys() ?? [])]);
-    const unpaid = flatMap(all, ({ spec }, i) =>
-      paid.some((one) => held[i]?.remittances.has(one) !== true)
-        ? [`${spec.name} lacks a payment of ${between.join(' and ')}`]
-        : [],
-    );
-    const open = isOpen(account) ? [`${between.join(' and ')} have unsettled usage from a past month`] : [];
-    return [...behind, ...unpaid, ...open];
+/** Checks that the available bridges of two clusters have the same statements and payments (R2-9). */
+export function divergentAccounts(world: World, machines: readonly Machine[]): string[] {
+  return flatMap(tradesOf(world), ({ account, between, bridges }) => {
+    if (!arePeered(world, between[0], between[1]) || hadByzantineBridge(world, between)) return [];
+    const available = bridges.filter((one) => isHonest(one) && isAvailable(world, one, machines));
+    const held = available.map(({ node }) => node.features.settlement?.accounts.get(keyOf(account)));
+    const count = Math.max(0, ...held.map((one) => one?.statements.length ?? 0));
+    const payments = flatMap(held, (one) => [...(one?.remittances.keys() ?? [])]);
+    return flatMap(available, ({ spec }, i) => {
+      const lacks = (what: string): string => `${spec.name} lacks ${what} of ${between.join(' and ')}`;
+      return [
+        ...((held[i]?.statements.length ?? 0) < count ? [lacks('a statement')] : []),
+        ...(payments.some((key) => held[i]?.remittances.has(key) !== true) ? [lacks('a payment')] : []),
+      ];
+    });
   });
-}
-
-/** Checks that two clusters sign a statement soon after each month ends (R2-9). */
-export function unsignedMonths(world: World, machines: readonly Machine[]): string[] {
-  return flatMap(settleableAccounts(world, machines), (account) => {
-    const { between, held, monthUs } = account;
-    const signedWallUs = Math.max(0, ...held.map((one) => one?.statements.at(-1)?.wallUs ?? 0));
-    if (signedWallUs >= monthUs - 1 || !isOpen(account)) return [];
-    const endedUs = monthUs - WALL_EPOCH_US;
-    return [`${between.join(' and ')} have no statement for the month that ended at ${endedUs} µs`];
-  });
-}
-
-/** Each bridge's copy of an inter-cluster account that can be settled now. */
-interface SettleableAccount {
-  readonly between: readonly string[];
-  readonly all: readonly Machine[];
-  readonly held: readonly (AccountState | undefined)[];
-  /** Wall-clock start of the current month. */
-  readonly monthUs: number;
-}
-
-function settleableAccounts(world: World, machines: readonly Machine[]): SettleableAccount[] {
-  const { billingMonthUs } = world.scenario.parameters;
-  if (billingMonthUs === 0) return [];
-  const monthUs = Math.floor((WALL_EPOCH_US + world.nowUs) / billingMonthUs) * billingMonthUs;
-  return flatMap(world.scenario.peerings, ({ between, price }) => {
-    if (price === undefined || !arePeered(world, between[0], between[1])) return [];
-    const all = world.machines.filter(
-      ({ spec }) => between.includes(spec.cluster) && spec.types.includes('bridge'),
-    );
-    // Settlement needs every signer to be available.
-    if (!all.every((one) => isHonest(one) && isAvailable(world, one, machines))) return [];
-    return [{ between, all, held: all.map((one) => heldBy(one, between, all)), monthUs }];
-  });
-}
-
-/** Returns true if both clusters have recorded the same unsettled entry. */
-function isOpen({ between, all, held, monthUs }: SettleableAccount): boolean {
-  const [left, right] = between.map((name) =>
-    openIn(
-      flatMap(held, (one, i) => (all[i].spec.cluster === name && one !== undefined ? [one] : [])),
-      monthUs,
-    ),
-  );
-  return [...left].some((id) => right.has(id));
 }
 
 /** Returns the clusters that a bridge throttles because of unpaid debts. */
@@ -115,30 +67,4 @@ export function debtorsOf({ machines }: World, { node }: Machine): string[] {
       return machines.find((one) => one.node.bridge?.agreements.own === other)?.spec.cluster ?? [];
     },
   );
-}
-
-/** Returns a bridge's copy of the account between two clusters. */
-function heldBy(
-  { node }: Machine,
-  between: readonly string[],
-  bridges: readonly Machine[],
-): AccountState | undefined {
-  const keys = new Set(bridges.map((one) => one.node.bridge?.agreements.own));
-  const state = node.features.settlement;
-  return [...(state?.accounts.values() ?? [])].find(
-    ({ account }) => between.length === 2 && keys.has(account.left) && keys.has(account.right),
-  );
-}
-
-/** Returns the unsettled entries older than `beforeWallUs`, as `"<id> <price>"`. */
-function openIn(held: readonly AccountState[], beforeWallUs: number): Set<string> {
-  const settled = new Set(flatMap(held, (one) => flatten(flatten(one.settled.values())).map(({ id }) => id)));
-  const sinceWallUs = Math.max(0, ...held.map(({ statements }) => statements.at(-3)?.wallUs ?? 0));
-  const open = flatMap(held, ({ batches }) =>
-    flatMap([...batches.values()], ({ entries }) => entries),
-  ).filter(({ id, wallUs }) => !settled.has(id) && wallUs < beforeWallUs && wallUs > sinceWallUs);
-  // If two bridges recorded the same request, use the lower price.
-  const prices = new Map<string, number>();
-  for (const { id, micros } of open) prices.set(id, Math.min(micros, prices.get(id) ?? Infinity));
-  return new Set([...prices].map(([id, micros]) => `${id} ${micros}`));
 }

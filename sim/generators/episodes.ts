@@ -22,7 +22,7 @@ import { withHostRemovals } from './pods/host-removals.ts';
 import { drawHostFailures } from './pods/host-failures.ts';
 import { drawFullDisks } from './economy/billing.ts';
 import { drawSettlementFaults } from './economy/settlement-faults.ts';
-import { drawTrade } from './economy/trade.ts';
+import { drawTrade, withTrade } from './economy/trade.ts';
 import { drawUnacknowledgedWrites } from './economy/unacknowledged-writes.ts';
 import { drawGatewayReplacement } from './economy/replacements.ts';
 import type { ResolvedOrder, ResolvedScenario, ResolvedSwarm } from '../scenario/resolved.ts';
@@ -95,7 +95,13 @@ export function addBillingEpisodes(
   { seed, window, schedule }: Draft,
 ): Partial<Storm> {
   const { faults: disputes = [], orders = [], ...trade } = drawTrade(scenario, seed);
-  const { faults: settling, ...crowd } = drawSettlementFaults(scenario, window, seed);
+  const traded = {
+    ...scenario,
+    peerings: trade.trade === undefined ? scenario.peerings : withTrade(scenario.peerings, trade.trade),
+    orders: [...(scenario.orders ?? []), ...orders],
+    parameters: { ...scenario.parameters, ...trade.parameters },
+  };
+  const { faults: settling, ...crowd } = drawSettlementFaults(traded, window, seed);
   schedule.add({ orders });
   for (const faults of [settling, disputes, drawFullDisks(scenario, seed)]) schedule.add({ faults });
   const keys = drawApiKeys(scenario, window, seed);

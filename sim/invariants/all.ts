@@ -118,6 +118,10 @@ import { StorageMeteringCheck } from './economy/usage/storage-metering.ts';
 import { BillCompletenessCheck } from './economy/usage/bill-completeness.ts';
 import { UsageDurabilityCheck } from './economy/usage/usage-durability.ts';
 import { PriorityOrderCheck } from './economy/usage/priority-order.ts';
+import { CrossingRecordsCheck } from './economy/settlement/crossing-records.ts';
+import { DebtEnforcementCheck } from './economy/settlement/debt-enforcement.ts';
+import { SettlementCompletenessCheck } from './economy/settlement/completeness.ts';
+import { NamedPricesCheck } from './economy/settlement/named-prices.ts';
 import { LedgerReplicationCheck } from './economy/ledger/replication.ts';
 import { LedgerDocumentValidationCheck } from './economy/ledger/document-validation.ts';
 import { LedgerVisibilityCheck } from './economy/ledger/visibility.ts';
@@ -250,6 +254,10 @@ const CLASSES = [
   LifelineAllowanceCheck,
   BillAmountsCheck,
   LedgerDoubleEntryCheck,
+  SettlementCompletenessCheck,
+  CrossingRecordsCheck,
+  DebtEnforcementCheck,
+  NamedPricesCheck,
   LedgerDocumentValidationCheck,
   LedgerReplicationCheck,
   LedgerPersistenceCheck,

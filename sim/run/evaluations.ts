@@ -13,6 +13,10 @@ const NEED_SEVERAL_CLUSTERS: readonly InvariantName[] = [
   'records-authentic',
   'settlements-true',
   'debtors-warned',
+  'settlements-whole',
+  'debt-enforcement',
+  'prices-agreed',
+  'remittances-merged',
 ];
 const NEED_COUNCIL: readonly InvariantName[] = ['seats-filled', 'seats-appointed'];
 

@@ -251,7 +251,7 @@ export interface ResolvedPaying {
   readonly sharePpm: number;
   /** If set, the creditor pays the debt from its own solidarity levy. */
   readonly isByLevy?: true;
-  /** If set, the creditor enters wrong totals before the right one. */
+  /** If set, the creditor enters payments in parts, repeats them and reverses mistakes. */
   readonly hasCorrections?: true;
 }
 

@@ -25,7 +25,7 @@ interface Debt {
 /** Recomputes the other cluster's arrears and whether it is limited to lifeline requests. */
 export function updateArrears(step: SettlementStep, held: AccountState): void {
   const wasLimited = held.isLimited;
-  held.arrears = findArrears(step, held);
+  held.arrears = step.now.monoUs < held.mayLackPaymentsUntilUs ? null : findArrears(step, held);
   held.isLimited = held.arrears !== null && step.now.wallUs >= held.arrears.limitedWallUs;
   if (held.isLimited && !wasLimited)
     noteMoney(step, held, NOTE_LIMITED, held.arrears!.micros, because('overdue'));

@@ -15,6 +15,7 @@ import {
   upTo,
   type Of,
 } from '../../kernel/shape.ts';
+import { SECOND_US } from '../../kernel/time.ts';
 import type { Step } from '../../feature/feature.ts';
 import { documentId } from '../ledger/documents.ts';
 import {
@@ -102,6 +103,8 @@ const accountStateShape = record({
   missing: optional(batchVersionsShape),
   /** The earliest time to ask for that list again. */
   nextListUs: integer,
+  /** Until this monotonic time, a bridge that has just started may lack payments. 0 once it knows that it does not. */
+  mayLackPaymentsUntilUs: integer,
   /** All statements signed by both sides, oldest first. */
   statements: list(shared(statementShape), MAX_STATEMENTS),
   /** Items of the most recent statements, by statement number. */
@@ -204,6 +207,9 @@ export function batchesOf({ batches }: AccountState): Batch[] {
   return [...batches.keys()].sort(compareTexts).map((key) => batches.get(key)!);
 }
 
+/** Three rounds of anti-entropy. The wait is bounded, because a debtor could withhold its lists. */
+const CATCH_UP_US = 60 * SECOND_US;
+
 export function openAccount(step: SettlementStep, account: Account): AccountState {
   const { monoUs } = step.now;
   step.state ??= {
@@ -228,6 +234,7 @@ export function openAccount(step: SettlementStep, account: Account): AccountStat
     nextCopyUs: 0,
     missing: null,
     nextListUs: 0,
+    mayLackPaymentsUntilUs: monoUs + CATCH_UP_US,
     statements: [],
     settled: new Map(),
     remittances: new Map(),

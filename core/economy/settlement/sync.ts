@@ -4,6 +4,7 @@ import { flag, record, type Of } from '../../kernel/shape.ts';
 import { kindOf } from '../../schema/kinds.ts';
 import { documentId } from '../ledger/documents.ts';
 import { accountShape } from '../ledger/settlement-documents.ts';
+import { updateArrears } from './arrears.ts';
 import { planCopies } from './copies.ts';
 import { sendStatus } from './messages.ts';
 import { isOwnBridge, isRemovedBridge } from './parties.ts';
@@ -64,9 +65,15 @@ export function onAccountSync(step: SettlementStep, held: AccountState, sync: Ac
   const counts = new Map(sync.batches.map((version) => [keyOfBatch(version), version.count]));
   for (const batch of batchesOf(held))
     if ((counts.get(keyOfBatch(batch)) ?? 0) < batch.entries.length) planCopies(step, held, batch, [from]);
-  if (sync.remittances !== hashRemittances(step, held)) sendRemittances(step, held, from);
+  const hasSamePayments = sync.remittances === hashRemittances(step, held);
+  if (!hasSamePayments) sendRemittances(step, held, from);
   if (sync.wantsList) syncWith(step, held, [from], false);
   if (isOwnBridge(step, from)) return;
+
+  if (hasSamePayments && held.mayLackPaymentsUntilUs > 0) {
+    held.mayLackPaymentsUntilUs = 0;
+    updateArrears(step, held);
+  }
 
   const isMissing = (version: BatchVersion): boolean => {
     const key = keyOfBatch(version);

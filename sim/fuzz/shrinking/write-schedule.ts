@@ -3,7 +3,7 @@ import { parseDuration } from '../../../formats/units.ts';
 import { agentsStopUs } from '../../scenario/agents/resolve-agents.ts';
 import { podsStopUs } from '../../scenario/pods/resolve-pods.ts';
 import { usersStopUs } from '../../scenario/places/workload-context.ts';
-import { lostValidatorsOf } from '../../generators/base/recovery-phase.ts';
+import { lostNodesOf } from '../../generators/base/recovery-phase.ts';
 import type { ResolvedCalm, ResolvedScenario } from '../../scenario/resolved.ts';
 import { writeExactFault, writeAdversaries, type FaultTargets } from '../../scenario/faults/write-faults.ts';
 import { writeOrder, writeParameters } from '../../scenario/orders/write-orders.ts';
@@ -139,7 +139,7 @@ function writeCore(asked: ResolvedCalm | undefined, applied: ResolvedScenario): 
   const { calm, nodes } = applied;
   const outside = nodes.filter(({ name }) => calm?.settled?.core.includes(name) !== true);
   if (outside.length === 0) return 'all';
-  const lost = lostValidatorsOf(applied);
+  const lost = lostNodesOf(applied);
   return outside.every(({ name }) => lost.includes(name)) ? 'survivors' : calm?.clusters;
 }
 

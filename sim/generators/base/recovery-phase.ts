@@ -1,3 +1,4 @@
+import { pricedPeeringsOf } from '../../invariants/support/priced-peerings.ts';
 import type { LinkFault } from '../../scenario/faults/resolved-link-faults.ts';
 import type { ResolvedFault } from '../../scenario/faults/resolved-faults.ts';
 import type {
@@ -35,7 +36,7 @@ export function earliestRecoveryUs({ calm, durationUs }: ResolvedScenario): numb
 /**
  * Fixes the time of the recovery phase (`calm`) and its core, the set of nodes that must recover. At that time, faults
  * on the core end and active faults elsewhere become permanent. Each core cluster gets users that send probe requests.
- * Adversaries are never in the core, because other nodes may rightly have excluded them. Nor are lost validators.
+ * Adversaries are never in the core, because other nodes may rightly have excluded them. Nor are lost nodes.
  *
  * The result is plain faults and workloads, so it replays and shrinks like any scenario. A scenario without `calm`, or
  * with one already fixed, is returned unchanged.
@@ -52,7 +53,7 @@ export function planRecoveryPhase(scenario: ResolvedScenario, mayBeWhole = false
   const leftUs = Math.max(durationUs - drawnUs, mayBeWhole ? MIN_WITHIN_US : 0);
   const withinUs = calm.fromUs === null ? Math.min(calm.withinUs, leftUs) : calm.withinUs;
   const adversaries = new Set(scenario.malice?.map(({ node }) => node));
-  const lost = calm.isWhole === true && calm.omitsLost !== true ? [] : lostValidatorsOf(scenario);
+  const lost = calm.isWhole === true && calm.omitsLost !== true ? [] : lostNodesOf(scenario);
   const honest = scenario.nodes.filter(({ name }) => !adversaries.has(name) && !lost.includes(name));
   const isDrawnWhole = mayBeWhole && adversaries.size === 0 && drawKeyed(root, WHOLE, 0) < WHOLE_SHARE;
   const isWhole = calm.isWhole === true || isDrawnWhole;
@@ -78,17 +79,26 @@ export function planRecoveryPhase(scenario: ResolvedScenario, mayBeWhole = false
   });
 }
 
-/** Returns the validators that crash permanently, in clusters whose operators can continue without them (R8.2-12). */
-export function lostValidatorsOf({
-  clusters,
-  faults,
-}: Pick<ResolvedScenario, 'clusters' | 'faults'>): string[] {
+/**
+ * Returns the nodes that crash permanently, and that their cluster must do without: validators where operators can
+ * recover (R8.2-12), and bridges that keep an account together with another one (R2-9).
+ */
+export function lostNodesOf(scenario: ResolvedScenario): string[] {
+  const { clusters, faults, nodes } = scenario;
   const crashed = faults.flatMap((fault) =>
     fault.kind === 'crash' && fault.untilUs === null ? fault.nodes : [],
   );
-  return clusters
-    .flatMap(({ governance }) => (governance?.recoverUs === undefined ? [] : governance.tellers))
-    .filter((name) => crashed.includes(name));
+  const validators = clusters.flatMap(({ governance }) =>
+    governance?.recoverUs === undefined ? [] : governance.tellers,
+  );
+  const trading = new Set(pricedPeeringsOf(scenario).flatMap(({ between }) => between));
+  const bridges = [...trading].flatMap((cluster) => {
+    const own = nodes
+      .filter((one) => one.cluster === cluster && one.types.includes('bridge'))
+      .map(({ name }) => name);
+    return own.every((name) => crashed.includes(name)) ? [] : own;
+  });
+  return [...new Set([...validators, ...bridges])].filter((name) => crashed.includes(name));
 }
 
 /** Postpones the recovery phase until every fault has begun. It must still start before the end of the scenario. */

@@ -52,7 +52,7 @@ const MAX_TARIFFS = 5;
  * spending.
  */
 export function drawBilling(scenario: ResolvedScenario, seed: number): BillingChanges {
-  const money = withCalendar(drawPrices(scenario, seed), randomStream(seed, 'calendars'));
+  const money = withCalendar(scenario, drawPrices(scenario, seed), randomStream(seed, 'calendars'));
   // In two thirds of the seeds, operators mistype payments and reverse them.
   const mistakesPpm = randomStream(seed, 'mistakes')(2) * 40 * PERCENT_PPM;
   if (money.economies === undefined || mistakesPpm === 0) return money;
@@ -60,10 +60,14 @@ export function drawBilling(scenario: ResolvedScenario, seed: number): BillingCh
   return { ...money, economies: Object.fromEntries(economies) as Economies };
 }
 
-/** A sixth of the seeds bill by calendar days and months. A third use a currency with 0 or 3 decimal places. */
-function withCalendar(money: BillingChanges, draw: Dice): BillingChanges {
+/**
+ * A sixth of the seeds bill by calendar days and months, unless clusters trade and so need a month to end. A third use a
+ * currency with 0 or 3 decimal places.
+ */
+function withCalendar({ peerings }: ResolvedScenario, money: BillingChanges, draw: Dice): BillingChanges {
   if (money.economies === undefined || money.parameters === undefined) return money;
-  const calendar = draw(5) === 0 ? { billingDayUs: 0, billingMonthUs: 0 } : {};
+  const isTrading = peerings.some(({ price }) => price !== undefined);
+  const calendar = draw(5) === 0 && !isTrading ? { billingDayUs: 0, billingMonthUs: 0 } : {};
   const currency = ['JPY', 'KWD'].at(draw(5));
   const economies = Object.entries(money.economies).map(([name, one]) => [
     name,

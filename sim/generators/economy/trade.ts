@@ -41,11 +41,14 @@ export function drawTrade(scenario: ResolvedScenario, seed: number): Traded {
   if (peerings.some(({ price }) => price !== undefined)) return drawDispute(scenario, draw);
   if (peerings.length === 0 || isMonthTooShort || draw(3) > 0) return {};
   const monthUs = MIN_MONTH_US + draw(30) * SECOND_US;
+  const price = { currency: 'EUR', micros: [draw(MAX_MICROS), 1 + draw(MAX_MICROS)] } as const;
+  const pays = [drawPaying(durationUs, draw), drawPaying(durationUs, draw)] as const;
+  const orders = drawPriceChanges(scenario, draw);
+  // Some peerings stay free until their first price change.
+  const isFree = orders.length > 0 && draw(1) === 0;
   return {
-    trade: {
-      price: { currency: 'EUR', micros: [draw(MAX_MICROS), 1 + draw(MAX_MICROS)] },
-      pays: [drawPaying(durationUs, draw), drawPaying(durationUs, draw)],
-    },
+    ...(isFree ? {} : { trade: { price, pays } }),
+    orders,
     parameters: {
       // Keep the month length if the billing generator has set one.
       ...(billingMonthUs === 0 ? { billingMonthUs: monthUs } : {}),
@@ -64,27 +67,32 @@ function drawPaying(durationUs: number, draw: Dice): ResolvedPaying {
   };
 }
 
+/** Changes the price of about half of the peerings up to four times. A quarter of the new prices are zero. */
+function drawPriceChanges({ peerings, durationUs }: ResolvedScenario, draw: Dice): ResolvedOrder[] {
+  const drawMicros = (): number => (draw(3) === 0 ? 0 : 1 + draw(2 * MAX_MICROS));
+  return peerings.flatMap(({ between, exports, maxInFlight, price }) =>
+    Array.from({ length: draw(1) * (1 + draw(3)) }, (): ResolvedOrder => ({
+      kind: 'peer',
+      atUs: draw(Math.floor(durationUs / 2)),
+      between,
+      exports,
+      untilUs: null,
+      maxInFlight,
+      price: { currency: price?.currency ?? 'EUR', micros: [drawMicros(), drawMicros()] },
+    })),
+  );
+}
+
 /**
  * Provokes disputes between clusters that already pay each other. Prices change while answers are in flight, and one
  * cluster's bridges miss each other's usage records for months.
  */
-function drawDispute({ peerings, nodes, durationUs }: ResolvedScenario, draw: Dice): Traded {
+function drawDispute(scenario: ResolvedScenario, draw: Dice): Traded {
+  const { peerings, nodes, durationUs } = scenario;
   const untilUs = Math.floor(durationUs / 2);
   const pays = [drawPaying(durationUs, draw), drawPaying(durationUs, draw)] as const;
   const [{ price }] = peerings.filter((peering) => peering.price !== undefined);
-  const orders = peerings.flatMap(({ between, exports, maxInFlight, price: before }): ResolvedOrder[] =>
-    before === undefined || draw(1) === 0
-      ? []
-      : Array.from({ length: 1 + draw(3) }, () => ({
-          kind: 'peer',
-          atUs: draw(untilUs),
-          between,
-          exports,
-          untilUs: null,
-          maxInFlight,
-          price: { ...before, micros: [1 + draw(2 * MAX_MICROS), 1 + draw(2 * MAX_MICROS)] },
-        })),
-  );
+  const orders = drawPriceChanges(scenario, draw);
   const bridges = nodes.filter(({ types }) => types.includes('bridge'));
   const isolated = bridges[draw(bridges.length - 1)];
   const others = bridges.filter(

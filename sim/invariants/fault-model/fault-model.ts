@@ -162,7 +162,8 @@ export class FaultModel {
     if (areClocksApart(world)) this.record('clocks', null, 'clocks differ by more than 30 seconds', Infinity);
   }
 
-  private record(limit: Limit, owner: string | null, cause: string | null, untilUs: number): void {
+  /** Records an excess, unless `cause` is null. A check calls this if only its own records show the loss. */
+  record(limit: Limit, owner: string | null, cause: string | null, untilUs: number): void {
     if (cause === null) return;
     const known = this.excesses.find((one) => one.limit === limit && one.owner === owner);
     if (known !== undefined) known.untilUs = Math.max(known.untilUs, untilUs);

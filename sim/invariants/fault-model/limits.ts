@@ -6,6 +6,7 @@
  */
 import type { MaliciousRole } from '../../scenario/adversaries/resolved-adversaries.ts';
 import type { ResolvedNode, ResolvedScenario } from '../../scenario/resolved.ts';
+import { nameOfPair, pricedPeeringsOf } from '../support/priced-peerings.ts';
 
 /** The time in which a cluster learns of a boot, an order or a decision, and in which queues drain after a fault. */
 export const NEWS_US = 12_000_000;
@@ -59,6 +60,9 @@ export const CONSENSUS_ATTACKS: readonly MaliciousRole[] = ['double-teller', 'do
 /** The roles with which a pod host's replicas do not count, so that no other host may lose data. */
 export const REPLICA_ATTACKS: readonly MaliciousRole[] = ['document-forger', 'region-lying-host'];
 
+/** The roles with which a bridge can falsify its own cluster's side of an account. */
+export const BRIDGE_ATTACKS: readonly MaliciousRole[] = ['document-forger', 'replaying-bridge'];
+
 export const DATA_LIMITS: Readonly<Record<DataKind, DataLimit>> = {
   // A write is safe once two disks have it. `findLoneReplicas` covers pods that had fewer hosts left.
   pods: { noun: 'pod host', losses: 'one' },
@@ -69,8 +73,8 @@ export const DATA_LIMITS: Readonly<Record<DataKind, DataLimit>> = {
   // A lost disk can lose a key, but never revives one.
   'api-keys': { noun: 'API key host', losses: 'all', attacks: ['document-forger'] },
   accounts: { noun: 'gateway', losses: 'one', repairUs: SLOW_REPAIR_US },
-  // A bridge that has lost a statement may sign another before it learns of the first.
-  settlements: { noun: 'bridge', losses: 'none', attacks: ['document-forger', 'replaying-bridge'] },
+  // The bridges of both clusters keep an account. `settlements-whole` reports entries that had fewer copies.
+  settlements: { noun: 'bridge', losses: 'all-but-one', attacks: BRIDGE_ATTACKS },
   agents: { noun: 'agent host', losses: 'all' },
   // More than three validators tolerate more; see `exceedsValidatorLimit`.
   decisions: { noun: 'validator', losses: 'one' },
@@ -80,21 +84,30 @@ export const DATA_LIMITS: Readonly<Record<DataKind, DataLimit>> = {
 /** The nodes that keep one kind of data for a cluster or an assembly. */
 export interface Keepers {
   readonly kind: DataKind;
-  /** The name of the cluster or assembly. */
+  /** The name of the cluster or assembly, or those of an account's two clusters. */
   readonly owner: string;
   readonly nodes: readonly string[];
 }
 
 /** Lists the keepers of each kind of data that the scenario has. */
 export function keepersOf(scenario: ResolvedScenario): Keepers[] {
-  const { clusters, assemblies = [], pods = [], agents, peerings, orders = [] } = scenario;
+  const { clusters, assemblies = [], pods = [], agents } = scenario;
   const all = assemblies.map(({ name, tellers: validators }): Keepers => ({
     kind: 'decisions',
     owner: name,
     nodes: validators,
   }));
   const hasKeys = mayHaveApiKeys(scenario);
-  const hasPrices = [...peerings, ...orders].some((one) => 'price' in one);
+  for (const { between } of pricedPeeringsOf(scenario)) {
+    const bridges = scenario.nodes.filter(
+      (one) => between.includes(one.cluster) && one.types.includes('bridge'),
+    );
+    all.push({
+      kind: 'settlements',
+      owner: nameOfPair(between),
+      nodes: bridges.map(({ name }) => name),
+    });
+  }
   for (const { name: owner, economy, governance } of clusters) {
     const members = scenario.nodes.filter(({ cluster }) => cluster === owner);
     const add = (kind: DataKind, roles?: ResolvedNode['types']): void => {
@@ -108,7 +121,6 @@ export function keepersOf(scenario: ResolvedScenario): Keepers[] {
     }
     if (hasKeys) add('api-keys', ['gateway', 'index', 'pod-host']);
     if (economy !== undefined) add('accounts', ['gateway']);
-    if (hasPrices) add('settlements', ['bridge']);
     if (agents !== undefined) add('agents', ['compute']);
     if (governance !== undefined) all.push({ kind: 'decisions', owner, nodes: governance.tellers });
     // A sole node has no members to forget.

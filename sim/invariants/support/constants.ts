@@ -37,8 +37,6 @@ export const BEGUN = 0;
 export const FAILED = 5;
 /** A pod host's reply when it has stored a replica. */
 export const KEPT = 0;
-/** A cross-cluster request can be settled for this many billing periods. */
-export const PERIODS = 3;
 
 export const MILLION = 1_000_000;
 export const HOUR_US = 3_600_000_000;

@@ -9,7 +9,8 @@ import type { BodyFor, Kind } from '../../../core/kernel/payload.ts';
 import type { Peer } from '../../../core/kernel/peers.ts';
 import { genesisHash } from '../../../core/trust/genesis.ts';
 import { WALL_EPOCH_US } from '../../base/clocks.ts';
-import type { ResolvedPeering, ResolvedPaying, ResolvedScenario } from '../../scenario/resolved.ts';
+import { pricedPeeringsOf, type PricedPeering } from '../../invariants/support/priced-peerings.ts';
+import type { ResolvedPaying } from '../../scenario/resolved.ts';
 import type { Machine } from '../../world/machine.ts';
 import type { Actor } from '../population.ts';
 import type { World } from '../../world/world.ts';
@@ -267,22 +268,3 @@ export class Creditors implements Actor {
 }
 
 const AT_ONCE: ResolvedPaying = { fromUs: 0, afterUs: 0, sharePpm: ALL_PPM };
-
-export interface PricedPeering {
-  readonly between: ResolvedPeering['between'];
-  readonly pays: ResolvedPeering['pays'];
-  readonly currency: string;
-}
-
-/** Returns one element for each account of a run, including those that an order opens by setting a price. */
-export function pricedPeeringsOf({ peerings, orders = [] }: ResolvedScenario): PricedPeering[] {
-  const accounts = new Map<string, PricedPeering>();
-  for (const terms of [...peerings, ...orders.filter((order) => order.kind === 'peer')]) {
-    if (terms.price === undefined) continue;
-    const { currency } = terms.price;
-    const first = peerings.find((one) => one.between.every((name) => terms.between.includes(name)));
-    const between = first?.between ?? terms.between;
-    accounts.set(`${[...between].sort().join()} ${currency}`, { between, pays: first?.pays, currency });
-  }
-  return [...accounts.values()];
-}

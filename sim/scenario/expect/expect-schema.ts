@@ -126,7 +126,7 @@ export const recoveryPhaseSchema = mapField(
       )
       .meta({
         description:
-          'The clusters of the core, all for every honest node, or survivors for every honest node except lost validators. Default: a random majority.',
+          'The clusters of the core, all for every honest node, or survivors for every honest node except lost validators and bridges. Default: a random majority.',
       })
       .optional(),
     within: durationField('Time limit for the core to recover. Default 60s.', 1).optional(),

@@ -55,7 +55,7 @@ const peeringSchema = mapField('A peering with custom terms.', {
       from: durationField('The cluster pays nothing before this time. Default 0s.').optional(),
       share: probabilityField('Share of the debt that the cluster pays. Default 100%.').optional(),
       corrections: flagField(
-        'Whether the creditor first enters wrong totals at all its bridges, and then corrects them. Default false.',
+        'Whether the creditor enters each payment in parts and at several bridges, and makes mistakes that it reverses. Default false.',
       ).optional(),
       levy: flagField(
         'Whether the other side pays the debt from its solidarity levy, in whole periods while the funds last. Default false.',

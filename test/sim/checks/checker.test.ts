@@ -121,6 +121,7 @@ const IDLE = [
   'settlements-whole',
   'crossings-entered',
   'debt-enforcement',
+  'prices-agreed',
   'ledger-validation',
   'usage-replication',
   'ledger-persistence',

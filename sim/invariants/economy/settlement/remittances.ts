@@ -61,7 +61,7 @@ export class RemittancesCheck extends Guarantee {
   }
 }
 
-export function remittancesAt(bridge: Machine): Remittance[] {
+function remittancesAt(bridge: Machine): Remittance[] {
   return writtenAccounts(bridge).flatMap(({ remittances }) => remittances);
 }
 

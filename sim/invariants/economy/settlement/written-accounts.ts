@@ -1,6 +1,5 @@
 import type {
   Account,
-  Entry,
   Remittance,
   Statement,
   StatementItem,
@@ -12,11 +11,9 @@ import { writtenBy, type WrittenRecords } from '../../support/written-records.ts
 /** One account with another cluster, as a bridge has written it. */
 export interface WrittenAccount {
   readonly account: Account;
-  readonly entries: Entry[];
   readonly remittances: Remittance[];
-  /** Oldest first, up to the first gap. `lastKey` is the disk key of the last one. */
+  /** Oldest first, up to the first gap. */
   readonly statements: Statement[];
-  lastKey: string;
   /** By statement number. */
   readonly settled: Map<number, StatementItem[]>;
 }
@@ -35,25 +32,20 @@ export function writtenAccounts(machine: Machine): readonly WrittenAccount[] {
 function groupRecords({ settlement }: WrittenRecords): WrittenAccount[] {
   const accounts = new Map<string, WrittenAccount>();
   for (const key of [...settlement.keys()].sort((left, right) => (left < right ? -1 : 1))) {
-    const { account, batch, statement, page, remittance } = settlement.get(key)!;
+    const { account, statement, page, remittance } = settlement.get(key)!;
     const [, name] = key.split('/');
     if (!accounts.has(name))
       accounts.set(name, {
         account,
-        entries: [],
         remittances: [],
         statements: [],
-        lastKey: '',
         settled: new Map(),
       });
     const held = accounts.get(name)!;
-    if (batch !== null) held.entries.push(...batch.entries);
     if (remittance !== null) held.remittances.push(remittance);
     if (page !== null)
       held.settled.set(page.statement, [...(held.settled.get(page.statement) ?? []), ...page.items]);
-    if (statement?.number !== held.statements.length + 1) continue;
-    held.statements.push(statement);
-    held.lastKey = key;
+    if (statement?.number === held.statements.length + 1) held.statements.push(statement);
   }
   return [...accounts.values()];
 }

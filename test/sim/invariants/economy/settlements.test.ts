@@ -1,7 +1,10 @@
 import { expect } from 'chai';
-import { ANSWER, CROSS, JOIN, LEFT, NOTED, REFUSED } from '../../../../core/schema/kinds.ts';
+import type { Remittance, StatementItem } from '../../../../core/economy/ledger/settlement-documents.ts';
+import { ANSWER, CROSS, NOTED, REFUSED } from '../../../../core/schema/kinds.ts';
 import { LIFELINE, PAID } from '../../../../core/schema/priority.ts';
-import { unsettledMonths, unsignedMonths } from '../../../../sim/checks/unmet-money.ts';
+import { divergentAccounts } from '../../../../sim/checks/unmet-money.ts';
+import { tradesOf } from '../../../../sim/invariants/economy/settlement/crossings.ts';
+import { RemittancesCheck } from '../../../../sim/invariants/economy/settlement/remittances.ts';
 import { DebtNoticeCheck } from '../../../../sim/invariants/economy/settlement/debt-notice.ts';
 import { StatementAgreementCheck } from '../../../../sim/invariants/economy/settlement/statement-agreement.ts';
 import { writtenAccounts } from '../../../../sim/invariants/economy/settlement/written-accounts.ts';
@@ -60,65 +63,48 @@ describe('settlement invariants', () => {
     world.nowUs = nowUs;
   });
 
-  it('settlements-true detects a settlement above the cost of the work, and conflicting statements', () => {
-    const invariant = new StatementAgreementCheck(new Lineage());
-    invariant.onTick(world);
-    expect(invariant.checked, 'no crossings were observed').to.equal(0);
-    const { judged } = invariant as unknown as { judged: Map<string, number> };
-    (invariant as unknown as { served: Map<string, number> }).served.set('france brazil EUR', 0);
-    invariant.onTick(world);
-    const reported = invariant.breaches.map(({ what }) => what);
-    expect(reported).to.have.length(4);
-    for (const what of reported) expect(what).to.match(/are settled for work by brazil that cost 0$/);
-    const { statements } = writtenAccounts(world.machines[1]!)[0]!;
-    const [genuine] = statements;
-    statements[0] = { ...genuine!, items: 'others' };
-    judged.clear();
-    invariant.onTick(world);
-    statements[0] = genuine!;
-    const contradictions = invariant.breaches.filter(({ what }) =>
-      what.includes('hold different statements'),
-    );
-    expect(contradictions).not.to.deep.equal([]);
-  });
-
-  it('settlements-true does not compare the statements of a bridge that has left, until it rejoins', () => {
-    // A full disk can delay a statement's write until its signer has left, and a successor has signed another.
-    const invariant = new StatementAgreementCheck(new Lineage());
-    const [france, brazil] = ['france', 'brazil'].map((cluster) =>
-      world.machines.find(({ spec }) => spec.name === `${cluster}/bridge-1`)!,
-    );
-    const operator = world.operators.operatorOf(france!);
-    const body = { contextTokens: 1e9, generatedTokens: 0 };
-    invariant.onSent(world, testEnvelope({ kind: ANSWER, from: brazil!.peer, to: france!.peer, body }));
-    const { statements } = writtenAccounts(france!)[0]!;
-    const [genuine] = statements;
-    const judge = (): string[] => {
-      statements[0] = { ...genuine!, items: 'others' };
+  it('settlements-true detects invented, mispriced and doubled items', () => {
+    const [trade] = tradesOf(world);
+    const { statements } = trade.disks.accountOn(trade.bridges[0]);
+    const items = statements[0].listed as StatementItem[];
+    const judge = (added: StatementItem[]): string => {
+      const invariant = new StatementAgreementCheck(new Lineage());
+      items.unshift(...added);
       invariant.onTick(world);
-      statements[0] = genuine!;
-      return invariant.breaches.map(({ what }) => what);
+      items.splice(0, added.length);
+      return invariant.breaches[0]?.what ?? 'none';
     };
-    invariant.onSent(world, testEnvelope({ kind: LEFT, from: france!.peer, to: operator }));
-    expect(judge()).to.deep.equal([]);
-    invariant.onHandled(world, testEnvelope({ kind: JOIN, from: operator, to: france!.peer }));
-    expect(judge().join()).to.match(/^france\/bridge-1 and .* hold different statements/);
+    expect(judge([])).to.equal('none');
+    expect(judge([{ ...items[0], id: 'invented' }])).to.match(/no priced answer crossed the border$/);
+    expect(judge([{ ...items[0], micros: 1 }])).to.match(/at a price that its request did not name$/);
+    expect(judge([items[0]])).to.match(/settles an answer twice$/);
   });
 
-  it('the recovery checks report missing statements and unsettled months', () => {
-    expect(unsettledMonths(world, world.machines).join()).not.to.include('lacks');
-    const { accounts } = world.machines[1]!.node.features.settlement!;
-    const [held] = accounts.values();
-    const { statements } = held!;
-    held!.statements = statements.slice(1);
-    expect(unsettledMonths(world, world.machines).join()).to.match(/lacks a statement of france and brazil/);
-    held!.statements = statements;
-    expect(unsignedMonths(world, world.machines)).to.deep.equal([]);
-    for (const { node } of world.machines)
-      for (const one of node.features.settlement?.accounts.values() ?? []) {
-        one.statements = [];
-        one.settled = new Map();
-      }
-    expect(unsignedMonths(world, world.machines).join()).to.match(/have no statement for the month/);
+  it('remittances-merged detects a payment that is invented, counted twice or dropped', () => {
+    const invariant = new RemittancesCheck(new Lineage());
+    const bridge = world.machines.find(({ spec }) => spec.name === 'brazil/bridge-1')!;
+    const { remittances } = writtenAccounts(bridge)[0];
+    const [genuine] = remittances;
+    invariant.onHandled(world, testEnvelope({ from: genuine.operator, to: bridge.peer, body: genuine }));
+    const judge = (...stored: Remittance[]): string | undefined => {
+      const others = remittances.splice(0, Infinity, ...stored);
+      const before = invariant.breaches.length;
+      invariant.onTick({ ...world, own: [bridge] } as unknown as World);
+      remittances.splice(0, Infinity, ...others);
+      return invariant.breaches[before]?.what;
+    };
+    expect(judge(genuine)).to.equal(undefined);
+    expect(judge(genuine, { ...genuine, wallUs: 1 })).to.match(/counts a payment twice$/);
+    expect(judge()).to.match(/drops a payment$/);
+    expect(judge(genuine, { ...genuine, micros: 1 })).to.match(/that the creditor has not entered$/);
+  });
+
+  it('the recovery checks report a bridge that lacks a statement', () => {
+    expect(divergentAccounts(world, world.machines)).to.deep.equal([]);
+    const [held] = world.machines[1].node.features.settlement!.accounts.values();
+    const { statements } = held;
+    held.statements = statements.slice(1);
+    expect(divergentAccounts(world, world.machines).join()).to.match(/lacks a statement of \w+ and \w+$/);
+    held.statements = statements;
   });
 });
