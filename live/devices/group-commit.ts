@@ -1,4 +1,4 @@
-export interface GroupLimits {
+interface GroupLimits {
   readonly maxItems?: number;
   /** Returns true for an error after which each item of the group is tried alone. */
   readonly splitsOn?: (error: unknown) => boolean;
