@@ -126,7 +126,7 @@ function* checkMembership(facts: Facts): Generator<Problem> {
     );
   else if (readiness?.phase === 'isolated')
     yield describeIsolation(facts, `The node is alone: ${readiness.reason}.`);
-  else if (readiness !== null && !readiness.isReady && readiness.phase !== 'recovering')
+  else if (readiness !== null && !readiness.isReady && !['recovering', 'stalled'].includes(readiness.phase))
     yield error('process', `The node is not ready: ${readiness.reason}.`, 'If this persists, read its log.');
 }
 

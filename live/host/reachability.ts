@@ -74,7 +74,8 @@ function isDown(member: ProbedMember, report: NodeReport | null): boolean {
   // A node that has been alone since its start never declares the others dead.
   if (probe === null) return report?.readiness?.phase === 'isolated';
   return (
-    probe.failure !== null && ['isolated', 'recovering', 'ready'].includes(report?.readiness?.phase ?? '')
+    probe.failure !== null &&
+    ['isolated', 'recovering', 'stalled', 'ready'].includes(report?.readiness?.phase ?? '')
   );
 }
 

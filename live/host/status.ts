@@ -203,7 +203,7 @@ function probeMembers(identity: Identity, report: NodeReport | null): Promise<Pr
     .filter(({ state }) => state !== 'left')
     .sort((left, right) => +(left.state === 'alive') - +(right.state === 'alive'))
     .slice(0, MAX_PROBES);
-  const isJoined = ['isolated', 'recovering', 'ready'].includes(report?.readiness?.phase ?? '');
+  const isJoined = ['isolated', 'recovering', 'stalled', 'ready'].includes(report?.readiness?.phase ?? '');
   return Promise.all(
     members.map(async (member) => {
       const { id, address, state, hasExpired } = member;

@@ -158,7 +158,7 @@ function memoryShareOf(request: Request): string {
 /** @param mayExplain false for strangers, because the reason lists the addresses of members */
 function sendHealth(live: LiveNode, response: Response, mayExplain: boolean): void {
   const { isReady, phase, reason } = readinessOf(live);
-  // A node with a full or stalled disk still counts as ready, because it can serve reads.
+  // A full or stalled disk is reported even while the node can serve without it.
   const full = live.room.isFull ? { disk: 'full' } : {};
   const disk = live.disk.stalledMs === null ? full : { disk: 'stalled' };
   const why = phase === 'isolated' && mayExplain ? { reason } : {};

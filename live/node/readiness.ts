@@ -1,4 +1,5 @@
 /** Decides whether a node should receive requests, for health checks, the log and `node status`. */
+import { stallReasonOf } from '../../core/base/device-calls.ts';
 import type { Peer } from '../../core/kernel/peers.ts';
 import { isLiveState, LEFT } from '../../core/membership/member.ts';
 import { isStarted } from '../../core/membership/members.ts';
@@ -15,13 +16,14 @@ const PARTNER_WAIT_US = 30_000_000;
 
 export interface Readiness {
   readonly isReady: boolean;
-  /** `outside`: not admitted, expired or left. `refused`: probably removed. `isolated`: reaches no other known member. `recovering`: has lost records. `draining`: about to stop. */
+  /** `outside`: not admitted, expired or left. `refused`: probably removed. `isolated`: reaches no other known member. `recovering`: has lost records. `stalled`: a gateway that waits for its disk. `draining`: about to stop. */
   readonly phase:
     | (typeof BOOT_PHASES)[number]
     | 'outside'
     | 'refused'
     | 'isolated'
     | 'recovering'
+    | 'stalled'
     | 'draining';
   /** Why the node is not ready, or null. */
   readonly reason: string | null;
@@ -49,6 +51,8 @@ export function readinessOf(live: LiveNode): Readiness {
   if (alive === 1 && unreached.length > 0 && !isSurvivorOfTwo(live))
     return notReady('isolated', describeReach({ members, unreached }));
   if (live.isRecovering) return notReady('recovering', 'the node is fetching lost records from other nodes');
+  if (node.gateway !== null && stallReasonOf(node, live.driver.readClocks(), 'features') !== null)
+    return notReady('stalled', 'the gateway refuses requests until its disk responds');
   return { isReady: true, phase: 'ready', reason: null, members, unreached };
 }
 

@@ -50,6 +50,7 @@ describe('a node whose disk stalls', function () {
     await eventually('the metric', async () => /^watershed_disk_stalled 1$/m.test(await read('/metrics')));
     expect([isAnswered, writer.acknowledged, isInvited]).to.deep.equal([false, [], false]);
     expect(await read('/healthz')).to.equal('ok\n');
+    await eventually('unreadiness', async () => (await read('/readyz')).includes('refuses requests'));
     const status = spawnSync(process.execPath, [node.program, 'node', 'status', node.folder]);
     expect(String(status.stdout)).to.include('The disk is stalled');
 

@@ -4,7 +4,7 @@ import { keyOfBatch, MAX_BATCHES } from '../../../../core/economy/settlement/sta
 import { listUnsettled } from '../../../../core/economy/settlement/unsettled.ts';
 import { copyEnvelope, Envelope } from '../../../../core/kernel/envelope.ts';
 import { DISK_FULL } from '../../../../core/schema/disk-conditions.ts';
-import { ANSWER, CROSS, PEERING, REFUSED, type Refused } from '../../../../core/schema/kinds.ts';
+import { ANSWER, CROSS, PEERING, REFUSED, STORED, type Refused } from '../../../../core/schema/kinds.ts';
 import { inEnglish } from '../../../support/reasons.ts';
 import { SECOND_US } from '../../../support/rig.ts';
 import { PRICE_MICROS, REQUEST_MICROS, TradingClusters } from './trading-clusters.ts';
@@ -79,6 +79,14 @@ describe('R2-9: every delivered answer is settled once', () => {
   it('R3-9: and does not wait for a full disk if another bridge has room', () => {
     const { rig } = trade;
     rig.failsToStore = ({ from }) => (FRANCE.includes(rig.cast.nameOf(from)) ? DISK_FULL : null);
+    trade.serve('france', 'spain');
+    rig.advance(SECOND_US / 2);
+    expect(trade.delivered).to.equal(1);
+  });
+
+  it('R3-9: and does not wait for a stalled disk if another bridge stores the entry', () => {
+    const { rig } = trade;
+    rig.drops = ({ kind, to }) => kind === STORED && FRANCE.includes(rig.cast.nameOf(to));
     trade.serve('france', 'spain');
     rig.advance(SECOND_US / 2);
     expect(trade.delivered).to.equal(1);
