@@ -25,7 +25,7 @@ function outcomeOf(reply: Envelope | undefined) {
 }
 
 describe('R3-9: a node with a stalled disk', () => {
-  it('refuses billed requests as a gateway, until the disk responds', () => {
+  it('R3-9: refuses billed requests as a gateway, until the disk responds', () => {
     const rig = startMetered();
     const ask = (n: number) => {
       rig.ask('ann', 'front', n, { notAfterWallUs: rig.wallOffsetUs + 40 * SECOND_US });

@@ -87,7 +87,7 @@ for (const [fault, degrade] of Object.entries(FAULTS))
       expect(download(ann)).to.deep.equal([file.map(({ hash }) => hash)]);
     });
 
-    it('is replaced as the second host', () => {
+    it('R3-9: is replaced as the second host', () => {
       const { rig, ann, home, hosts } = start(4);
       degrade(rig, hosts.slice(1, 3));
       expect(written(ann.write(home, 'one', [], WAIT_US)).isFragile).to.equal(false);
@@ -123,7 +123,7 @@ describe('R3-9: a pod host whose disk fails later', () => {
     });
   }
 
-  it('restarts an upload on the next host', () => {
+  it('R3-9: restarts an upload on the next host', () => {
     const { rig, ann, home, hosts } = start(3);
     const upload = new Upload(ann, home, fileOf('film', 4));
     upload.sendChunk(0, SECOND_US);
