@@ -45,12 +45,11 @@ export function onOperationsAlarm(step: Step, pods: PodHost): void {
   }
 }
 
+/** Returns true if a write needs a second replica in a required region, and a host was unable to store it. */
 function wasDeclined({ what, revision }: Operation, entry: PodEntry | undefined): boolean {
   if (what !== WRITING || revision === 0 || entry === undefined) return false;
-  return (
-    placementRuleOf(entry.metadata)?.required != null &&
-    [...entry.others.values()].some(({ declined }) => declined >= revision)
-  );
+  const required = placementRuleOf(entry.metadata)?.required ?? null;
+  return required !== null && [...entry.others.values()].some(({ declined }) => declined >= revision);
 }
 
 function expireOperation(step: Step, pods: PodHost, operation: Operation): void {

@@ -5,7 +5,7 @@ import type { Search, Searcher } from '../../../core/requests/search-state.ts';
 import { MAX_DRIFT_PPM, readClock } from '../../base/clocks.ts';
 import type { Machine } from '../../world/machine.ts';
 import type { World } from '../../world/world.ts';
-import { hadNodeFault } from '../fault-model/history.ts';
+import { hadDiskTrouble } from '../fault-model/history.ts';
 import { onceSettled, NEWS_US } from '../fault-model/limits.ts';
 import { quietForUs } from '../fault-model/settled.ts';
 import { DEAD, isAlive, isDraining, LEFT } from '../support/node-conditions.ts';
@@ -138,7 +138,8 @@ export class LookupCacheCheck extends InternalCheck {
     const round = this.rounds.get(key);
     this.rounds.delete(key);
     if (envelope.body.code !== NOT_READY || isDraining(node)) return;
-    if (hadNodeFault(world, spec.name, ['stalledDisk'], world.nowUs - NEWS_US)) return;
+    // A gateway with a stalled disk refuses without asking an index node (R3-9).
+    if (hadDiskTrouble(world, world.machines[index], world.nowUs - NEWS_US)) return;
     this.checked++;
     const { recallUs, maxRecalled } = node.config.parameters;
     const { searcher } = node.gateway!;

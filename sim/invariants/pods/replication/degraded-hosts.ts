@@ -9,11 +9,14 @@ import { NEWS_US, onceSettled } from '../../fault-model/limits.ts';
 import { isInService, isSettled } from '../../fault-model/settled.ts';
 import { CANCELLED } from '../../support/constants.ts';
 import { Guarantee, OK, type Sent } from '../../support/invariant.ts';
-import { parameterRangesOf, READY } from '../../support/node-conditions.ts';
+import { parameterRangesOf, SECOND_US } from '../../support/node-conditions.ts';
 import { nameOf } from '../../support/pod-policies.ts';
 import { podHostsOf } from '../../support/stored-data.ts';
 import { isKnown } from '../support/replica-counts.ts';
 import { FEW_REQUESTS, hasFewRecords, hasRoom, isDue, type PodOperation } from './expected-service.ts';
+
+/** With a working disk, a node starts within this time. */
+const START_US = 2 * SECOND_US;
 
 const REQUEST_LIMITS: readonly unknown[] = [
   'gateway-pod-request-limit',
@@ -35,7 +38,8 @@ export class DegradedHostsCheck extends Guarantee {
   readonly watches = { sent: [REFUSED], ticks: true } as const;
   private next = 0;
   private open: PodRequest[] = [];
-  /** When a node of each cluster was last starting. A full or stalled disk prolongs a start. */
+  /** The nodes whose start a full or stalled disk is holding up, and when each cluster last had one. */
+  private readonly starting = new Set<Machine>();
   private readonly startingUs = new Map<number, number>();
   /** The writes that met a limit on open requests which is low enough to be reached. */
   private readonly crowded = new WeakSet<PodRequest>();
@@ -50,14 +54,21 @@ export class DegradedHostsCheck extends Guarantee {
   override onTick(world: World): void {
     const { requests, pods } = world.podOwners;
     if (pods.length === 0) return;
-    for (const { node, cluster } of world.machines)
-      if (node.phase !== READY) this.startingUs.set(cluster, world.nowUs);
+    for (const machine of world.machines) this.noteStart(world, machine);
     for (; this.next < requests.length; this.next++) {
       const request = requests[this.next];
       if (request.act === 'write' && request.person === request.pod.owner) this.open.push(request);
     }
     for (const request of this.open) if (request.code >= 0) this.judge(world, request);
     this.open = this.open.filter(({ code }) => code < 0);
+  }
+
+  private noteStart(world: World, machine: Machine): void {
+    if (world.nowUs - machine.anchorUs <= START_US) this.starting.add(machine);
+    if (!this.starting.has(machine)) return;
+    if (hadDiskTrouble(world, machine, world.nowUs - START_US))
+      this.startingUs.set(machine.cluster, world.nowUs);
+    else this.starting.delete(machine);
   }
 
   private judge(world: World, request: PodRequest): void {
