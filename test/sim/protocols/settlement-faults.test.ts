@@ -79,11 +79,12 @@ describe('settlement under changes and faults', () => {
     });
 
   it('R2-9: two halves that sign rival statements settle every answer once, and are paid once', () => {
+    // The restart starts new batches, so the losing half deletes its first ones before it learns of its rival.
     const halves = '{ between: [[buyer/bridge-1, seller/bridge-1], [buyer/bridge-2, seller/bridge-2]] }';
-    const simulation = trade(`faults: [{ at: 0.5s, for: 130s, cut: ${halves} }]`, {
-      until: '110s',
-      duration: '200s',
-    });
+    const faults = `faults:
+  - { at: 0.5s, for: 170s, cut: ${halves} }
+  - { at: 18s, restart: [buyer/bridge-1, buyer/bridge-2] }`;
+    const simulation = trade(faults, { until: '110s', duration: '240s' });
     expectAllSettled(simulation, 4);
     const paid = simulation.world.creditors.remitted.reduce((sum, one) => sum + one.micros, 0);
     expect(paid).to.equal(settledBy(simulation)[0].micros);
