@@ -1,7 +1,7 @@
 /** The interval between stream pieces. A replayed trace times only first and last tokens, so it needs few pieces. */
 import { SECOND_US } from '../../core/kernel/time.ts';
 import { DEFAULT_PARAMETERS, type Parameters } from '../../core/schema/parameters.ts';
-import type { ResolvedFault, ResolvedScenario, ResolvedWorkload } from '../scenario/resolved.ts';
+import type { ResolvedScenario, ResolvedWorkload } from '../scenario/resolved.ts';
 import { isTraced } from './trace-rows.ts';
 
 export const TRACE_PIECE_US = 5 * SECOND_US;
@@ -34,22 +34,12 @@ export function describePieces({ pieceUs }: { readonly pieceUs?: number }): stri
       ];
 }
 
-/**
- * Warns of the faults whose effect depends on the interval (`bench agreement`). Pieces also act as keep-alives, and a
- * lost first piece is noticed only when the second arrives.
- */
+/** Warns of message loss, whose effect depends on the interval: a lost first piece is noticed only when the second arrives. */
 export function listPieceWarnings(scenario: ResolvedScenario): string[] {
   if (reportPieces(scenario).pieceUs === undefined) return [];
-  const { faults, network, parameters } = scenario;
-  const isBrief = (fault: ResolvedFault): boolean => {
-    if (fault.kind === 'loss') return true;
-    if (fault.kind !== 'pause' && fault.kind !== 'hold' && fault.kind !== 'cut' && fault.kind !== 'cutLink')
-      return false;
-    const wholeUs = fault.after?.forUs ?? (fault.untilUs ?? Infinity) - fault.atUs;
-    return Math.min(wholeUs, ...(fault.flap?.onUs ?? [])) <= parameters.silenceUs;
-  };
-  if (network.lossPpm === 0 && !faults.some(isBrief)) return [];
+  const { faults, network } = scenario;
+  if (network.lossPpm === 0 && !faults.some(({ kind }) => kind === 'loss')) return [];
   return [
-    'with coarse stream pieces, message loss and brief interruptions break more streams, and loss delays first tokens more; set parameters.piece to 100ms to study these faults',
+    'with coarse stream pieces, message loss delays first tokens more; set parameters.piece to 100ms to study loss',
   ];
 }

@@ -51,6 +51,8 @@ describe('streamed answers', () => {
       const call = new Call(rig, { model });
       call.emit(2);
       rig.crash(call.server);
+      rig.advance(30 * SECOND_US);
+      expect(call.outcomes, 'the node may only have paused').to.deep.equal([]);
       rig.advance(10 * SECOND_US);
       expect([call.outcomes, inferRequestsOf(rig).length, usesOf(rig)]).to.deep.equal([
         ['UNKNOWN_OUTCOME'],

@@ -238,11 +238,14 @@ describe('pod data as model context', () => {
     ]);
   });
 
-  it('R5.3-5, R6.2-4: a stream stops when no pod host has confirmed the consent for a lease', () => {
+  it('R5.3-5, R6.2-4: a stream sends nothing without a lease, and stops if the lease does not return', () => {
     const play = stage();
     const call = streamPod(play);
     play.rig.drops = ({ kind }) => kind === kinds.POD_CHECK;
-    call.emit(6, SECOND_US);
+    call.emit(30, SECOND_US);
+    expect(call.indexes.length).to.be.within(24, 25);
+    expect(call.outcomes).to.deep.equal([]);
+    call.emit(15, SECOND_US);
     expect([call.outcomes, jobCancelsOf(play.rig).length]).to.deep.equal([['UNKNOWN_OUTCOME'], 1]);
   });
 

@@ -49,19 +49,17 @@ describe('the interval between stream pieces', () => {
     ).to.deep.equal([1e5, 5e6]);
   });
 
-  it('gets a warning only if it is coarse and there is loss or a brief interruption', () => {
+  it('gets a warning only if it is coarse and there is loss', () => {
     const fault = (text: string) => `faults: [{ at: 20s, ${text} }]`;
     const link = 'between: [fr/a100-1, fr/gateway-1]';
     for (const more of [
       'network: { loss: 1% }',
       fault(`for: 30s, loss: { ${link}, chance: 5% }`),
-      fault('for: 2s, pause: fr/a100-1'),
-      fault(`for: 30s, flap: { down: 2s, up: 6s }, cut: { ${link} }`),
     ]) {
       expect(simulate(replay(more)).summary().warnings?.join(), more).to.include('parameters.piece');
       expect(listPieceWarnings(replay(`${more}\n${FINE}`)), more).to.deep.equal([]);
     }
-    for (const text of ['for: 2s, crash: fr/a100-1', 'for: 30s, pause: fr/a100-1', `cut: { ${link} }`])
+    for (const text of ['for: 2s, crash: fr/a100-1', 'for: 2s, pause: fr/a100-1', `cut: { ${link} }`])
       expect(listPieceWarnings(replay(fault(text))), text).to.deep.equal([]);
   });
 });
