@@ -25,7 +25,7 @@ import {
 import { retryAffiliationStore, type Affiliation } from '../membership/affiliation.ts';
 import { onPodHostUnreached } from '../pods/client/client.ts';
 import { onCallerUnreachable } from '../requests/callers.ts';
-import { onPeerUnreachable } from '../requests/search.ts';
+import { onPeerUnreachable } from '../requests/pauses.ts';
 import { dialBody, dialledBody, routeBody } from '../schema/device-bodies.ts';
 import * as kinds from '../schema/kinds.ts';
 import { CONTROL, DEVICES } from '../schema/message-classes.ts';

@@ -10,6 +10,7 @@
  * treats like a timeout.
  */
 import type { Envelope } from '../kernel/envelope.ts';
+import type { Peer } from '../kernel/peers.ts';
 import type { Now } from '../kernel/time.ts';
 import { INQUIRE, STALLED } from '../schema/kinds.ts';
 import type { Step } from './node.ts';
@@ -84,4 +85,14 @@ export function dropSuspended(search: Search): void {
 export function findSuspendedSearch({ searches }: Searcher, envelope: Envelope): Search | null {
   const search = searches.get(envelope.origin, envelope.originBoot, envelope.n);
   return search?.paused?.peer === envelope.from && search.paused.attempt === envelope.attempt ? search : null;
+}
+
+/** Times out all searches that wait for a peer immediately, because the connection to it was refused. */
+export function onPeerUnreachable(searcher: Searcher, now: Now, peer: Peer): void {
+  for (const search of searcher.searches.entries()) {
+    if (search.paused?.peer === peer) search.paused = null;
+    if (search.asked !== peer) continue;
+    search.peerLostAtUs = 0;
+    setTimeoutAt(searcher, search, now.monoUs);
+  }
 }

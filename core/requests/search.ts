@@ -48,7 +48,6 @@ import {
   SCOPE_ALL,
   SCOPE_OUTWARD,
   reject,
-  setTimeoutAt,
   type Search,
   type Searcher,
 } from './search-state.ts';
@@ -362,16 +361,6 @@ export function onStalled(step: Step, searcher: Searcher, search: Search): Outco
   suspendAttempt(searcher, search, step.now);
   endSpillover(search);
   return advance(step, searcher, search);
-}
-
-/** Times out all searches that wait for a peer immediately, because the connection to it was refused. */
-export function onPeerUnreachable(searcher: Searcher, now: Now, peer: Peer): void {
-  for (const search of searcher.searches.entries()) {
-    if (search.paused?.peer === peer) search.paused = null;
-    if (search.asked !== peer) continue;
-    search.peerLostAtUs = 0;
-    setTimeoutAt(searcher, search, now.monoUs);
-  }
 }
 
 /** Handles a peer's timeout or the request's deadline. */

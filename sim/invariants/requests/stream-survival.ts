@@ -1,10 +1,10 @@
 import { PIECE } from '../../../core/schema/kinds.ts';
-import { CONSENT_REQUIRED } from '../../../core/schema/outcomes.ts';
 import type { UserRequest } from '../../people/users/user-request.ts';
 import type { Machine } from '../../world/machine.ts';
 import type { World } from '../../world/world.ts';
 import { ALWAYS, NEWS_US } from '../fault-model/limits.ts';
 import { disturbanceOf } from '../fault-model/pauses.ts';
+import { CONSENT_REQUIRED } from '../support/constants.ts';
 import { Guarantee, labelOf, OK, type Sent } from '../support/invariant.ts';
 import { podHostsOf } from '../support/stored-data.ts';
 

@@ -12,6 +12,7 @@ export const OVERLOADED = 3;
 export const DEADLINE_EXCEEDED = 4;
 export const CLUSTER_UNREACHABLE = 5;
 export const TRUST_TOO_LOW = 6;
+export const CONSENT_REQUIRED = 7;
 export const UNKNOWN_MODEL = 8;
 export const NOT_ADMITTED = 9;
 export const NOT_READY = 10;
