@@ -1,60 +1,102 @@
 /** Checks a payment from another cluster, or its reversal, against the recorded ones (R2-9). */
-import { sumReceived, type Payment } from '../../core/economy/settlement/payments.ts';
+import {
+  foldReference,
+  listStanding,
+  sumReceived,
+  type Payment,
+} from '../../core/economy/settlement/payments.ts';
+import { HOUR_US } from '../../core/kernel/time.ts';
 import { formatAmount } from '../../live/client/amount-text.ts';
-import { isSameText } from '../../live/client/name-matching.ts';
 import { isSameDay, type BankLine } from '../../live/client/repeated-payments.ts';
 import type { SettlementReport } from '../../live/http/economy/settlement-report.ts';
 import { formatTime } from '../governance/format.ts';
 import { UsageError } from '../terminal/usage.ts';
-import { checkLength } from './bank-reference.ts';
 
-type Account = Pick<SettlementReport, 'cluster' | 'currency' | 'isLeft' | 'statements' | 'payments'>;
+type Account = Pick<
+  SettlementReport,
+  'cluster' | 'currency' | 'isLeft' | 'outstandingMicros' | 'statements' | 'payments'
+>;
 
-function listReceived({ payments, isLeft }: Account, micros: number, isReversal: boolean): Payment[] {
-  return payments.filter(
-    (one) => one.isToLeft === isLeft && one.isReversal === isReversal && one.micros === micros,
-  );
+/** A payment as an operator has typed it. `isDated` is false if `wallUs` is only the current time. */
+export interface TypedPayment extends BankLine {
+  readonly micros: number;
+  readonly isDated: boolean;
+}
+
+/** One operator may enter the bank's date for a transfer, and another the day on which they saw it. */
+const SAME_TRANSFER_US = 7 * 24 * HOUR_US;
+
+function listReceived({ payments, isLeft }: Account, micros: number): Payment[] {
+  return payments.filter((one) => one.isToLeft === isLeft && !one.isReversal && one.micros === micros);
+}
+
+function hasReference({ reference }: BankLine, typed: BankLine): boolean {
+  return foldReference(reference) === foldReference(typed.reference);
 }
 
 /** Returns the payment to record. Throws UsageError if it is already recorded, or exceeds the debt. */
-export function planPayment(account: Account, micros: number, line: BankLine, isDated: boolean): Payment {
-  const { cluster, currency, isLeft, statements, payments } = account;
-  const earlier = listReceived(account, micros, false).filter(({ reference }) =>
-    isSameText(reference, line.reference),
-  );
-  const reversals = listReceived(account, micros, true);
-  const repeated = earlier.filter((one) => isSameDay(one, line) || (line.reference !== '' && !isDated));
-  // A reversal has the date of the payment that it undoes.
-  const reversed = reversals.filter(({ wallUs }) => repeated.some((one) => one.wallUs === wallUs));
-  if (repeated.length > reversed.length)
+export function planPayment(account: Account, typed: TypedPayment, nowUs: number): Payment {
+  const { micros, wallUs, reference, isDated } = typed;
+  const earlier = listReceived(account, micros).filter((one) => hasReference(one, typed));
+  const standing = listStanding(account.payments);
+  const isRepeated = (one: Payment): boolean =>
+    foldReference(reference) === ''
+      ? isSameDay(one, typed)
+      : !isDated || Math.abs(one.wallUs - wallUs) <= SAME_TRANSFER_US;
+  const repeated = earlier.findLast((one) => standing.includes(one) && isRepeated(one));
+  if (repeated !== undefined)
     throw new UsageError(
-      `a payment with the same amount and reference is already entered for ${formatTime(repeated.at(-1)!.wallUs)}; for a new payment, use a different --reference`,
+      `a payment with the same amount and reference is already entered for ${formatTime(repeated.wallUs)}; for a new payment, use a different --reference`,
     );
-  const billed = statements.reduce((sum, one) => sum + Math.max(0, one.givenMicros - one.takenMicros), 0);
-  const owed = Math.max(0, billed - sumReceived(payments, isLeft));
-  if (micros === 0 || micros > owed)
-    throw new UsageError(
-      `${cluster} owes ${formatAmount(owed, currency)} under jointly signed statements; the payment must be positive and no larger`,
-    );
+  checkAmount(account, micros);
   const repeat = Math.max(-1, ...earlier.map((one) => one.repeat)) + 1;
-  return { isToLeft: isLeft, isReversal: false, repeat, micros, ...line };
+  return {
+    isToLeft: account.isLeft,
+    isReversal: false,
+    repeat,
+    micros,
+    wallUs,
+    reference,
+    enteredWallUs: nowUs,
+  };
 }
 
-/** Returns the reversal to record. It gets the date of the last payment of that amount, or else of the last payment. */
-export function planReversal(account: Account, micros: number, note: string): Payment {
-  const { cluster, currency, isLeft, payments } = account;
-  const reference = `reversal ${note}`.trim();
-  checkLength('--reference', reference);
-  if (listReceived(account, micros, true).some((one) => isSameText(one.reference, reference)))
+/** A cluster may pay the net amount, which includes a refund, or its statements without setting off this cluster's. */
+function checkAmount(account: Account, micros: number): void {
+  const { cluster, currency, isLeft, outstandingMicros, statements, payments } = account;
+  if (micros === 0) throw new UsageError('the payment must be positive');
+  const billed = statements.reduce((sum, one) => sum + Math.max(0, one.givenMicros - one.takenMicros), 0);
+  const gross = billed - sumReceived(payments, isLeft);
+  if (micros <= Math.max(gross, outstandingMicros)) return;
+  const amountOf = (amount: number): string => formatAmount(amount, currency);
+  if (outstandingMicros < 0 && gross <= 0)
     throw new UsageError(
-      'this reversal is already entered, so nothing has changed. To reverse more, use a different --reference',
+      `we owe ${cluster} ${amountOf(-outstandingMicros)}, and only its operators can record that we have paid`,
     );
-  const paid = sumReceived(payments, isLeft);
-  if (micros === 0 || micros > paid)
+  const before =
+    gross > Math.max(0, outstandingMicros) ? `, or ${amountOf(gross)} before our own debts are set off` : '';
+  throw new UsageError(
+    `${cluster} owes ${amountOf(Math.max(0, outstandingMicros))} under jointly signed statements${before}; the payment must be no larger`,
+  );
+}
+
+/** Returns the reversal of the latest payment that matches. It has the payment's identity, so it can count only once. */
+export function planReversal(account: Account, typed: TypedPayment, nowUs: number): Payment {
+  const { cluster, currency, payments } = account;
+  const found = listReceived(account, typed.micros)
+    .filter(
+      (one) =>
+        (typed.reference === '' || hasReference(one, typed)) && (!typed.isDated || isSameDay(one, typed)),
+    )
+    .sort((one, other) => one.enteredWallUs - other.enteredWallUs)
+    .at(-1);
+  if (found === undefined)
     throw new UsageError(
-      `only ${formatAmount(paid, currency)} from ${cluster} is entered; the amount to reverse must be positive and no larger`,
+      `no such payment of ${formatAmount(typed.micros, currency)} from ${cluster} is entered; \`watershed ledger settle --entries\` lists the payments`,
     );
-  const { wallUs } =
-    listReceived(account, micros, false).at(-1) ?? payments.findLast((one) => one.isToLeft === isLeft)!;
-  return { isToLeft: isLeft, isReversal: true, repeat: 0, micros, wallUs, reference };
+  if (!listStanding(payments).includes(found))
+    throw new UsageError(
+      'this reversal is already entered, so nothing has changed. To reverse an earlier payment, name it with --reference or --on',
+    );
+  return { ...found, isReversal: true, enteredWallUs: nowUs };
 }

@@ -291,7 +291,7 @@ function addLedgerCommands(program: CliCommand): void {
     .argument('[amount]', 'record that the cluster has paid this amount')
     .option('--reference <text>', REFERENCE_HELP)
     .option('--on <date>', DATE_HELP)
-    .option('--reverse', 'undo a payment of this amount that was recorded by mistake')
+    .option('--reverse', 'undo the last payment of this amount, or the one that --reference or --on names')
     .option('--entries', 'list the answers and payments behind each sum')
     .jsonOption('print the debts as JSON')
     .examples(

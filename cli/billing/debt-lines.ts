@@ -1,22 +1,30 @@
 /** Prints the account with another cluster for `watershed ledger settle`. */
+import { listStanding, type Payment } from '../../core/economy/settlement/payments.ts';
 import { formatAmount } from '../../live/client/amount-text.ts';
 import type { EntryReport, SettlementReport } from '../../live/http/economy/settlement-report.ts';
 import { formatTime } from '../governance/format.ts';
 import { escapeControls, printLine } from '../terminal/lines.ts';
 
+export function describeBalance({ cluster, currency, outstandingMicros }: SettlementReport): string {
+  const name = escapeControls(cluster);
+  const amount = formatAmount(Math.abs(outstandingMicros), currency);
+  if (outstandingMicros === 0) return `There are no open debts with ${name} in ${currency}.`;
+  return outstandingMicros > 0 ? `${name} owes ${amount} net.` : `We owe ${name} ${amount} net.`;
+}
+
 export function printAccount(report: SettlementReport, nowUs: number): void {
-  const { cluster, currency, outstandingMicros, disputed, running, arrears, notice } = report;
-  const amountOf = (micros: number): string => formatAmount(Math.abs(micros), currency);
-  const verb = outstandingMicros > 0 ? 'owes' : 'is owed';
-  const net = outstandingMicros === 0 ? ': no open debts' : ` ${verb} ${amountOf(outstandingMicros)} net`;
-  printLine(`\n${escapeControls(cluster)}${net}`);
-  for (const { micros, wallUs } of listOpenDebts(report))
-    printLine(`  ${verb} ${amountOf(micros)} for the period ending ${formatTime(wallUs, nowUs)}`);
-  const last = report.payments.findLast(({ isReversal }) => !isReversal);
-  if (last !== undefined && report.statements.some(({ paidMicros }) => paidMicros > 0)) {
+  const { currency, disputed, running, arrears, notice } = report;
+  const amountOf = (micros: number): string => formatAmount(micros, currency);
+  printLine(`\n${describeBalance(report)}`);
+  for (const { micros, wallUs } of listOpenDebts(report)) {
+    const origin =
+      wallUs === null ? 'from an overpayment' : `for the period ending ${formatTime(wallUs, nowUs)}`;
+    printLine(`  ${amountOf(micros)} ${origin}`);
+  }
+  const last = listStanding(report.payments).at(-1);
+  if (last !== undefined) {
     const note = last.reference === '' ? '' : ` (${escapeControls(last.reference)})`;
-    const did = last.isToLeft === report.isLeft ? 'paid' : 'was paid';
-    printLine(`  ${did} last at ${formatTime(last.wallUs, nowUs)}${note}`);
+    printLine(`  ${payerOf(report, last)} paid last at ${formatTime(last.wallUs, nowUs)}${note}`);
   }
   if (disputed.givenMicros > 0)
     printLine(
@@ -43,7 +51,7 @@ export function printAccount(report: SettlementReport, nowUs: number): void {
 function listOpenDebts({
   statements,
   outstandingMicros,
-}: SettlementReport): { micros: number; wallUs: number }[] {
+}: SettlementReport): { micros: number; wallUs: number | null }[] {
   let rest = Math.abs(outstandingMicros);
   const debts = statements.toReversed().flatMap(({ givenMicros, takenMicros, wallUs }) => {
     const micros = Math.min(rest, (givenMicros - takenMicros) * Math.sign(outstandingMicros));
@@ -51,15 +59,19 @@ function listOpenDebts({
     rest -= micros;
     return [{ micros, wallUs }];
   });
-  return debts.reverse();
+  return rest === 0 ? debts.reverse() : [...debts.reverse(), { micros: rest, wallUs: null }];
+}
+
+function payerOf({ isLeft }: SettlementReport, { isToLeft }: Payment): string {
+  return isToLeft === isLeft ? 'that cluster' : 'we';
 }
 
 function printEntries(report: SettlementReport, entries: readonly EntryReport[], nowUs: number): void {
-  const { currency, statements, payments, isLeft } = report;
+  const { currency, statements, payments } = report;
   const printGroup = (title: string, group: readonly EntryReport[]): void => {
     printLine(`\n  ${title}`);
     for (const { id, time, isGiven, micros } of group) {
-      const did = isGiven ? 'used  ' : 'served';
+      const did = isGiven ? 'served by us' : 'used by us  ';
       printLine(
         `    ${escapeControls(id)}  ${did}  ${formatAmount(micros, currency)}  ${time ?? ''}`.trimEnd(),
       );
@@ -67,7 +79,7 @@ function printEntries(report: SettlementReport, entries: readonly EntryReport[],
   };
   for (const { number, wallUs, givenMicros, takenMicros } of statements) {
     const group = entries.filter(({ statement }) => statement === number);
-    const sums = `used ${formatAmount(givenMicros, currency)}, served ${formatAmount(takenMicros, currency)}`;
+    const sums = `we served ${formatAmount(givenMicros, currency)} and used ${formatAmount(takenMicros, currency)}`;
     const gone =
       group.length === 0 && givenMicros + takenMicros > 0 ? '; its entries are no longer stored' : '';
     printGroup(`Statement ${number}, until ${formatTime(wallUs, nowUs)}: ${sums}${gone}`, group);
@@ -80,9 +92,9 @@ function printEntries(report: SettlementReport, entries: readonly EntryReport[],
     if (group.length > 0) printGroup(title!, group);
   }
   if (payments.length > 0) printLine('\n  Payments');
-  for (const { isToLeft, isReversal, micros, wallUs, reference } of payments) {
-    const amount = formatAmount(isReversal ? -micros : micros, currency);
-    const did = isToLeft === isLeft ? 'paid' : 'was paid';
-    printLine(`    ${formatTime(wallUs, nowUs)}  ${did} ${amount}  ${escapeControls(reference)}`.trimEnd());
+  for (const payment of payments) {
+    const { isReversal, micros, wallUs, reference } = payment;
+    const what = `${isReversal ? 'reversed: ' : ''}${payerOf(report, payment)} paid ${formatAmount(micros, currency)}`;
+    printLine(`    ${formatTime(wallUs, nowUs)}  ${what}  ${escapeControls(reference)}`.trimEnd());
   }
 }

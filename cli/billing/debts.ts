@@ -1,22 +1,25 @@
 /** `watershed ledger settle`: shows the debts between a cluster and its peers, and records payments (R2-9). */
 import { termsOfPayment } from '../../core/economy/settlement/payments.ts';
-import { REMITTANCE, REMITTANCE_RESULT } from '../../core/economy/settlement/remittances.ts';
+import { genesisHash } from '../../core/trust/genesis.ts';
 import { nameOf } from '../../core/economy/ledger/names.ts';
 import type { Remittance } from '../../core/economy/ledger/settlement-documents.ts';
-import { LiveIds, readIdentity, signHash, type Identity } from '../../live/base/identity.ts';
+import { LiveIds, readIdentity, signHash } from '../../live/base/identity.ts';
 import { readAmount, formatAmount } from '../../live/client/amount-text.ts';
-import { Caller, CallFailed } from '../../live/client/caller.ts';
-import { readSettlements, readSettlementsWithEntries } from '../../live/client/settlement-client.ts';
+import {
+  readSettlements,
+  readSettlementsWithEntries,
+  submitRemittance,
+} from '../../live/client/settlement-client.ts';
 import { ClusterClient, keyFolder, type ClusterOptions } from '../connection/cluster-client.ts';
+import { keepPayment } from '../connection/key-folder.ts';
 import { readBankLine, type BankOptions } from './bank-reference.ts';
 import { planPayment, planReversal } from './cluster-payments.ts';
-import { printAccount } from './debt-lines.ts';
+import { describeBalance, printAccount } from './debt-lines.ts';
 import { warnIfIncomplete } from './incomplete.ts';
 import { formatTime } from '../governance/format.ts';
 import { escapeControls, printLine } from '../terminal/lines.ts';
 import { UsageError } from '../terminal/usage.ts';
 import { isoTime, printJson, refuseJson, type JsonOption } from '../terminal/json.ts';
-import { explain } from '../../core/wording/reason.ts';
 
 interface SettleOptions extends ClusterOptions, BankOptions, JsonOption {
   readonly reverse?: boolean;
@@ -34,8 +37,6 @@ export async function settleDebts(
 ): Promise<number> {
   if (amount === undefined && (options.reference ?? options.on ?? options.reverse) !== undefined)
     throw new UsageError('the amount is missing, e.g. watershed ledger settle CLUSTER 12.50EUR');
-  if (options.reverse === true && options.on !== undefined)
-    throw new UsageError('--on cannot be used with --reverse, which keeps the date of the payment');
   if (amount !== undefined && options.entries === true)
     throw new UsageError('--entries cannot be used with an amount');
   if (amount !== undefined) refuseJson(options, 'an amount');
@@ -43,7 +44,8 @@ export async function settleDebts(
   const ids = new LiveIds([]);
   const { log } = await at.read(ids);
   const own = log.genesis.cluster;
-  const identity = readIdentity(keyFolder(options, own));
+  const folder = keyFolder(options, own);
+  const identity = readIdentity(folder);
   const bridges = at.nodesOf('bridge');
   const report = await (options.entries === true ? readSettlementsWithEntries : readSettlements)(
     bridges,
@@ -69,38 +71,20 @@ export async function settleDebts(
   const settlement =
     settlements.find((one) => amount.toUpperCase().includes(one.currency)) ?? settlements[0]!;
   const { currency } = settlement;
-  const line = readBankLine(options, wallUs);
   const micros = readAmount(amount, currency);
+  const typed = { ...readBankLine(options, wallUs), micros, isDated: options.on !== undefined };
   const isReversal = options.reverse === true;
-  const payment = isReversal
-    ? planReversal(settlement, micros, line.reference)
-    : planPayment(settlement, micros, line, options.on !== undefined);
+  const payment = (isReversal ? planReversal : planPayment)(settlement, typed, wallUs);
   const terms = termsOfPayment(settlement, payment);
   const signature = signHash(identity, nameOf(ids, 'remittance', terms));
   const remittance: Remittance = { ...terms, operator: ids.peerOf(identity.id), signature };
-  const caller = await openFirst(bridges, identity, ids);
-  try {
-    const { fault: error } = await caller.ask(REMITTANCE, remittance, REMITTANCE_RESULT);
-    if (error !== '') throw new CallFailed(`${caller.card.name} rejected the payment: ${explain(error)}`);
-  } finally {
-    caller.close();
-  }
+  await submitRemittance(bridges, identity, ids, remittance);
+  keepPayment(folder, genesisHash(ids, log.genesis), ids, remittance);
   const what = isReversal ? 'reversed from the payments of' : 'received from';
   printLine(
     `${formatAmount(micros, currency)} ${what} ${escapeControls(settlement.cluster)}: entered in ${escapeControls(own)}.`,
   );
+  const outstandingMicros = settlement.outstandingMicros + (isReversal ? micros : -micros);
+  printLine(describeBalance({ ...settlement, outstandingMicros }));
   return 0;
-}
-
-async function openFirst(
-  [first, ...others]: readonly string[],
-  identity: Identity,
-  ids: LiveIds,
-): Promise<Caller> {
-  try {
-    return await Caller.open(first!, identity, ids);
-  } catch (error) {
-    if (!(error instanceof CallFailed) || others.length === 0) throw error;
-    return openFirst(others, identity, ids);
-  }
 }

@@ -17,7 +17,8 @@ import {
   readNodes,
   type ListedNode,
 } from '../../live/pilot/federation-file.ts';
-import { syncKeyFolder } from './key-folder.ts';
+import { genesisHash } from '../../core/trust/genesis.ts';
+import { syncKeyFolder, syncPayments } from './key-folder.ts';
 import { gatewaysIn, matchesNodeName } from './targets.ts';
 import { UsageError } from '../terminal/usage.ts';
 import { fieldsOf } from '../../live/base/json-shape.ts';
@@ -106,7 +107,9 @@ export class ClusterClient {
       return this.readLog(ids);
     });
     const folder = findKeyFolder(this.where, read.log.genesis.cluster);
-    return (await syncKeyFolder(folder, read.url)) ? this.readLog(ids) : read;
+    const isOutdated = await syncKeyFolder(folder, read.url);
+    await syncPayments(folder, genesisHash(ids, read.log.genesis), this.findNodes('bridge'));
+    return isOutdated ? this.readLog(ids) : read;
   }
 
   /** A restored cluster may have lost the decision that admitted this operator. Returns true if it got any decision. */

@@ -1,11 +1,13 @@
 /** Keeps an operator's key folder and its cluster up to date with each other (R6.1-14). It never makes a command fail. */
 import type { LedgerDocument } from '../../core/economy/ledger/documents.ts';
+import type { Remittance } from '../../core/economy/ledger/settlement-documents.ts';
 import { genesisHash } from '../../core/trust/genesis.ts';
 import { CallError } from '../../live/base/call-outcome.ts';
 import { hasIdentity, LiveIds, readIdentity } from '../../live/base/identity.ts';
 import { DecisionLog } from '../../live/client/decision-log.ts';
 import { describeUnwritable, FolderSync, type OperatorFolder } from '../../live/client/kept/folder-sync.ts';
 import { keptLedgerOf, namedEntryOf } from '../../live/client/kept/kept-ledger.ts';
+import { keepRemittance, resubmitPayments } from '../../live/client/kept/kept-payments.ts';
 import { syncWithNode } from '../../live/client/kept/resubmitting.ts';
 import { callAdmin } from '../../live/folder/admin-socket.ts';
 import { afterWrites, isFirstInCommand } from '../terminal/follow-ups.ts';
@@ -27,6 +29,24 @@ export function syncKeyFolder(folder: string | null, url: string): Promise<boole
   const sync = (): Promise<boolean> => attempt(folder, (operator) => syncWithNode(operator, url));
   afterWrites(String(folder), sync);
   return sync();
+}
+
+/** Resubmits the payments between clusters that the bridges have lost. */
+export async function syncPayments(
+  folder: string | null,
+  genesis: string,
+  bridges: readonly string[],
+): Promise<void> {
+  await attempt(folder, (operator) => resubmitPayments(operator, genesis, bridges).then(() => false));
+}
+
+/** Stores a payment that a bridge has accepted. */
+export function keepPayment(folder: string, genesis: string, ids: LiveIds, remittance: Remittance): void {
+  try {
+    keepRemittance(folder, genesis, ids, remittance);
+  } catch (error) {
+    warn(describeUnwritable(folder, error));
+  }
 }
 
 /** Fills a key folder from a node on this machine. Resubmitting needs a gateway, which authenticates the operator. */

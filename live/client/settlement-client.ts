@@ -1,9 +1,12 @@
-/** Reads the debts and payments between a cluster and its neighbours from its bridges (R2-9). */
+/** Reads the debts between a cluster and its neighbours from its bridges, and submits payments (R2-9). */
+import type { Remittance } from '../../core/economy/ledger/settlement-documents.ts';
+import { REMITTANCE, REMITTANCE_RESULT } from '../../core/economy/settlement/remittances.ts';
 import { KEPT_STATEMENTS } from '../../core/economy/settlement/unsettled.ts';
 import { compareTexts } from '../../core/kernel/texts.ts';
-import type { Identity } from '../base/identity.ts';
+import { explain } from '../../core/wording/reason.ts';
+import type { Identity, LiveIds } from '../base/identity.ts';
 import type { SettlementReport } from '../http/economy/settlement-report.ts';
-import { rethrowAsCallFailed } from './caller.ts';
+import { Caller, CallFailed, rethrowAsCallFailed } from './caller.ts';
 import { GatewayCalls } from './gateway-calls.ts';
 
 const PATIENCE_MS = 5_000;
@@ -66,7 +69,7 @@ export function transfersOf({ cluster, isLeft, payments }: SettlementReport): Tr
     cluster,
     micros: (isToLeft === isLeft) === isReversal ? -micros : micros,
     wallUs,
-    reference,
+    reference: isReversal ? `reversal ${reference}`.trimEnd() : reference,
   }));
 }
 
@@ -79,4 +82,33 @@ export async function readTransfers(
   if (bridges.length === 0) return [];
   const { settlements } = await readSettlements(bridges, identity);
   return settlements.filter((one) => one.currency === currency).flatMap(transfersOf);
+}
+
+/** Resolves once the first bridge that answers has stored the remittance. Rejects with CallFailed. */
+export async function submitRemittance(
+  bridges: readonly string[],
+  identity: Identity,
+  ids: LiveIds,
+  remittance: Remittance,
+): Promise<void> {
+  const caller = await openFirst(bridges, identity, ids);
+  try {
+    const { fault } = await caller.ask(REMITTANCE, remittance, REMITTANCE_RESULT);
+    if (fault !== '') throw new CallFailed(`${caller.card.name} rejected the payment: ${explain(fault)}`);
+  } finally {
+    caller.close();
+  }
+}
+
+async function openFirst(
+  [first, ...others]: readonly string[],
+  identity: Identity,
+  ids: LiveIds,
+): Promise<Caller> {
+  try {
+    return await Caller.open(first!, identity, ids);
+  } catch (error) {
+    if (!(error instanceof CallFailed) || others.length === 0) throw error;
+    return openFirst(others, identity, ids);
+  }
 }

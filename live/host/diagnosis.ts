@@ -305,6 +305,7 @@ const GAP_REMEDIES = {
 } as const;
 
 function* checkBilling(facts: Facts): Generator<Problem> {
+  yield* facts.report?.debts ?? [];
   const gap = facts.report?.billing?.gap;
   const absent = gap?.cause === 'unreachable' ? listDown(facts, ['gateway']) : [];
   // A departure is a problem of its own.

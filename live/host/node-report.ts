@@ -19,10 +19,11 @@ import type { KeyConflict } from '../net/instances.ts';
 import { podHealthOf, type PodHealth } from '../node/pod-health.ts';
 import { readinessOf, type Readiness } from '../node/readiness.ts';
 import { governanceWarningsOf, openVotesOf, type GovernanceReport } from '../ops/governance-report.ts';
+import { listDebtProblems } from '../ops/debt-checks.ts';
 import { listRollbackNotes } from '../ops/rollback-checks.ts';
 import { listMajorityNotes } from '../ops/majority-checks.ts';
 import { listClockNotes, listEndedNotices } from '../ops/notice-notes.ts';
-import type { Note } from '../ops/problem.ts';
+import type { Note, Problem } from '../ops/problem.ts';
 import { listRecordNotes } from '../ops/record-notes.ts';
 import { listReplicaNotes } from '../ops/replica-notes.ts';
 import { listUpstreamNotes } from '../ops/upstream-notes.ts';
@@ -93,6 +94,8 @@ export interface NodeReport {
   /** Null unless the node is a pod host. It is absent if the core is not running. */
   readonly pods?: (PodHealth & { readonly damageFound: number }) | null;
   /** Absent unless the node runs and its cluster has a ledger. */
+  /** Overdue debts between this cluster and others. */
+  readonly debts?: readonly Problem[];
   readonly billing?: BillingReport;
   /** Whether the cluster serves its members. Absent like `pods`. */
   readonly service?: Diagnosis;
@@ -202,6 +205,7 @@ export async function reportRunning(host: AdminHost): Promise<NodeReport> {
     })),
     unverifiedApiKeys: node.gateway === null ? 0 : countKeysBeforeDisk(node, live.driver.readClocks()),
     pods: pods && { ...pods, damageFound: live.damageFound },
+    debts: listDebtProblems(node, live.driver.readClocks().wallUs),
     ...(billing && { billing: { gap: describeGap(live), isReplicated: billing.isReplicated } }),
     diskFaults: [...(live.disk.scrub?.faults.values() ?? [])],
     notes: [

@@ -6,12 +6,14 @@ import type { Remittance, Statement } from '../../core/economy/ledger/settlement
 
 /** Returns the terms of the payment that a total stands for, or null while its statement is missing. */
 export function paymentOfTotal(
-  { number }: Remittance,
+  { number, wallUs }: Remittance,
   statements: readonly Statement[],
 ): Remittance['payment'] {
   const statement = statements[number - 1];
   if (statement === undefined) return null;
-  return { isToLeft: statement.leftMicros > statement.rightMicros, isReversal: false, repeat: 0 };
+  const isToLeft = statement.leftMicros > statement.rightMicros;
+  // Equal totals for two statements are different payments. No new payment has such a high `repeat`.
+  return { isToLeft, isReversal: false, repeat: 2 ** 20 + number, enteredWallUs: wallUs };
 }
 
 export function keyOfTotal({ number }: Remittance): string {

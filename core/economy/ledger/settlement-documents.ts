@@ -93,10 +93,12 @@ const remittanceTerms = {
     record({
       /** True if `left` is the creditor. */
       isToLeft: flag,
-      /** True if the amount is subtracted from the earlier payments. */
+      /** True if this cancels the payment with the same creditor, amount, reference and `repeat`. */
       isReversal: flag,
       /** The number of earlier payments with the same amount and reference, e.g. under a standing order. */
       repeat: integer,
+      /** The time at which the operator signed. */
+      enteredWallUs: integer,
     }),
   ),
 };

@@ -7,7 +7,7 @@ import { minorUnitOf } from '../billing/currencies.ts';
 import type { Arrears, Statement } from '../ledger/settlement-documents.ts';
 import { noteMoney } from './notes.ts';
 import { isOwnLeft } from './parties.ts';
-import { listPayments, sumReceived } from './payments.ts';
+import { listPayments, listStanding, sumReceived } from './payments.ts';
 import type { AccountState, SettlementStep } from './state.ts';
 import { CLAIM_STATEMENTS, listUnsettled, type UnsettledCrossing } from './unsettled.ts';
 
@@ -54,14 +54,36 @@ function findArrears(step: SettlementStep, held: AccountState): Arrears | null {
     if (micros > 0) owed.push({ endUs: payableSinceUs(parameters, statement), micros });
     else ownDebt -= micros;
   }
-  const payments = listPayments(held);
-  const credit = sumReceived(payments, isLeft) + Math.max(0, ownDebt - sumReceived(payments, !isLeft));
   const given = listUnsettled(held).filter((crossing) => crossing.isLeft === isLeft);
   const served =
     statements.slice(-RECENT_STATEMENTS).reduce((sum, one) => sum + givenOf(one), 0) +
     given.reduce((sum, { signed, unsignedMicros }) => sum + (signed?.micros ?? 0) + unsignedMicros, 0);
-  const debts = [{ endUs: -Infinity, micros: -credit }, ...owed, ...findUnsettledDebts(step, held, given)];
+  const debts = [
+    ...findCredits(parameters, held, isLeft, ownDebt),
+    ...owed,
+    ...findUnsettledDebts(step, held, given),
+  ];
   return arrearsOf(debts, served, account.currency, parameters, now.wallUs);
+}
+
+/**
+ * Returns the other cluster's credit, as a negative debt: its payments, and what this cluster still owes it. A reversal, or a
+ * payment by this cluster, takes credit away. That amount is due when it is entered, so the other cluster gets the full notice.
+ */
+function findCredits(
+  { debtDueUs }: Parameters,
+  held: AccountState,
+  isLeft: boolean,
+  ownDebt: number,
+): Debt[] {
+  const payments = listPayments(held);
+  const credit = sumReceived(payments, isLeft) + Math.max(0, ownDebt - sumReceived(payments, !isLeft));
+  const withdrawn = [
+    ...payments.filter(({ isToLeft, isReversal }) => isToLeft === isLeft && isReversal),
+    ...listStanding(payments).filter(({ isToLeft }) => isToLeft !== isLeft),
+  ].map(({ enteredWallUs, micros }) => ({ endUs: enteredWallUs - debtDueUs, micros }));
+  const before = withdrawn.reduce((sum, { micros }) => sum + micros, credit);
+  return [{ endUs: -Infinity, micros: -before }, ...withdrawn];
 }
 
 /** A statement is issued in the month after its period. The bound keeps a debtor from postdating it. */

@@ -20,21 +20,28 @@ const identityShape = record({
   reference: text(512),
 });
 
-/** Remittances with the same key are one payment. It omits the date, which two operators may enter differently. */
+/** Returns a reference without the differences of case, spacing and encoding that retyping causes. */
+export function foldReference(reference: string): string {
+  return reference.normalize('NFC').toLowerCase().replaceAll(/\s/g, '');
+}
+
+/** Payments with the same key count once. It omits the dates, which differ between two operators. */
+export function keyOfPayment(
+  pure: Pure,
+  { isToLeft, isReversal, repeat, micros, reference }: Payment,
+): string {
+  const identity = { isToLeft, isReversal, repeat, micros, reference: foldReference(reference) };
+  return hashDocument(pure, identityShape, identity).slice(0, 32);
+}
+
 export function keyOfRemittance(pure: Pure, remittance: Remittance): string {
-  const { payment, micros, reference } = remittance;
-  if (!payment) return keyOfTotal(remittance);
-  return hashDocument(pure, identityShape, {
-    ...payment,
-    micros,
-    reference: reference.normalize('NFC'),
-  }).slice(0, 32);
+  return remittance.payment ? keyOfPayment(pure, paymentOf(remittance, [])!) : keyOfTotal(remittance);
 }
 
 /** Returns the terms that an operator signs to confirm a payment. */
 export function termsOfPayment({ left, right, currency }: Account, paid: Payment): RemittanceTerms {
-  const { isToLeft, isReversal, repeat, micros, wallUs, reference } = paid;
-  const payment = { isToLeft, isReversal, repeat };
+  const { isToLeft, isReversal, repeat, enteredWallUs, micros, wallUs, reference } = paid;
+  const payment = { isToLeft, isReversal, repeat, enteredWallUs };
   return { left, right, currency, number: 0, micros, wallUs, reference, payment, revision: null };
 }
 
@@ -49,11 +56,18 @@ export function listPayments({ remittances, statements }: AccountState): Payment
   return [...remittances.values()].flatMap((remittance) => paymentOf(remittance, statements) ?? []);
 }
 
-/** Returns the sum that one side has received. Concurrent reversals cannot make it negative. */
+/** Returns the payments that no reversal cancels. */
+export function listStanding(payments: readonly Payment[]): Payment[] {
+  const idOf = ({ isToLeft, repeat, micros, reference }: Payment): string =>
+    `${isToLeft} ${repeat} ${micros} ${foldReference(reference)}`;
+  const reversed = new Set(payments.filter(({ isReversal }) => isReversal).map(idOf));
+  return payments.filter((one) => !reversed.has(idOf(one)));
+}
+
+/** Returns the sum that one side has received. */
 export function sumReceived(payments: readonly Payment[], isLeft: boolean): number {
-  const received = payments.filter(({ isToLeft }) => isToLeft === isLeft);
-  return Math.max(
+  return listStanding(payments).reduce(
+    (sum, { isToLeft, micros }) => (isToLeft === isLeft ? sum + micros : sum),
     0,
-    received.reduce((sum, { isReversal, micros }) => sum + (isReversal ? -micros : micros), 0),
   );
 }

@@ -1,7 +1,12 @@
 /** Describes a bridge's accounts with other clusters, from its own cluster's point of view (R2-9). */
 import type { Arrears } from '../../../core/economy/ledger/settlement-documents.ts';
 import { counterpartyName, isOwnLeft } from '../../../core/economy/settlement/parties.ts';
-import { listPayments, sumReceived, type Payment } from '../../../core/economy/settlement/payments.ts';
+import {
+  listPayments,
+  listStanding,
+  sumReceived,
+  type Payment,
+} from '../../../core/economy/settlement/payments.ts';
 import type { AccountState } from '../../../core/economy/settlement/state.ts';
 import { keyOfItem, listUnsettled } from '../../../core/economy/settlement/unsettled.ts';
 import type { Node } from '../../../core/feature/node.ts';
@@ -67,8 +72,10 @@ const SIGNING_US = 5 * SECOND_US;
 export function describeAccount(node: Node, held: AccountState, nowUs: number): SettlementReport {
   const { account, arrears, notice } = held;
   const isLeft = isOwnLeft(node, account);
-  const payments = listPayments(held).sort((one, other) => one.wallUs - other.wallUs);
-  const statements = describeStatements(held, isLeft, payments);
+  const payments = listPayments(held).sort(
+    (one, other) => one.wallUs - other.wallUs || one.enteredWallUs - other.enteredWallUs,
+  );
+  const statements = describeStatements(held, isLeft, listStanding(payments));
   const billed = statements.reduce((sum, one) => sum + one.givenMicros - one.takenMicros, 0);
   const entries = describeUnsettled(held, isLeft, nowUs);
   const sumOf = (state: EntryReport['state'], isGiven: boolean): number =>
@@ -96,15 +103,13 @@ function describeStatements(
   payments: readonly Payment[],
 ): StatementReport[] {
   const billed = { left: 0, right: 0 };
+  const received = { left: sumReceived(payments, true), right: sumReceived(payments, false) };
   return held.statements.map(({ number, wallUs, leftMicros, rightMicros }) => {
     const isToLeft = leftMicros > rightMicros;
     const creditor = isToLeft ? 'left' : 'right';
     const beforeMicros = billed[creditor];
     billed[creditor] += Math.abs(leftMicros - rightMicros);
-    const paidMicros = Math.max(
-      0,
-      Math.min(sumReceived(payments, isToLeft), billed[creditor]) - beforeMicros,
-    );
+    const paidMicros = Math.max(0, Math.min(received[creditor], billed[creditor]) - beforeMicros);
     return {
       number,
       wallUs,
@@ -116,19 +121,17 @@ function describeStatements(
   });
 }
 
-/** Returns the payment since which one side has received at least `micros`. */
+/** Returns the payment with which one side's receipts reached `micros`. */
 function findPaymentReaching(
   payments: readonly Payment[],
   isToLeft: boolean,
   micros: number,
 ): StatementReport['lastPaid'] {
   let total = 0;
-  let found: StatementReport['lastPaid'] = null;
-  for (const payment of payments.filter((one) => one.isToLeft === isToLeft)) {
-    total += payment.isReversal ? -payment.micros : payment.micros;
-    found = total < micros ? null : (found ?? { wallUs: payment.wallUs, reference: payment.reference });
-  }
-  return found;
+  const { wallUs, reference } = payments.find(
+    (one) => one.isToLeft === isToLeft && (total += one.micros) >= micros,
+  )!;
+  return { wallUs, reference };
 }
 
 /** Lists the items of a statement, or the unsettled entries if `number` is 0. */

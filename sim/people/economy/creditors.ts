@@ -208,6 +208,7 @@ export class Creditors implements Actor {
       repeat: 0,
       micros,
       wallUs: WALL_EPOCH_US + this.world.nowUs,
+      enteredWallUs: WALL_EPOCH_US + this.world.nowUs,
       reference: `transfer ${++claim.transfers}`,
     };
     claim.unconfirmed =

@@ -1,49 +1,94 @@
 import { expect } from 'chai';
-import { planPayment, planReversal } from '../../../cli/billing/cluster-payments.ts';
-import type { Payment } from '../../../core/economy/settlement/payments.ts';
+import { planPayment, planReversal, type TypedPayment } from '../../../cli/billing/cluster-payments.ts';
+import { sumReceived, type Payment } from '../../../core/economy/settlement/payments.ts';
 
 const DAY_US = 86_400_000_000;
 
-/** An account under which the other cluster has been billed 100 millionths. */
-function accountWith(...payments: Payment[]): Parameters<typeof planPayment>[0] {
-  const statement = { number: 1, wallUs: 0, givenMicros: 100, takenMicros: 0, paidMicros: 0, lastPaid: null };
-  return { cluster: 'france', currency: 'EUR', isLeft: true, statements: [statement], payments };
-}
-
-const pay = (earlier: Payment[], micros: number, reference: string, day = 0, isDated = false): Payment =>
-  planPayment(accountWith(...earlier), micros, { wallUs: day * DAY_US, reference }, isDated);
-
 describe('a payment from another cluster', () => {
+  let payments: Payment[];
+  let ownDebt: number;
+  beforeEach(() => {
+    payments = [];
+    ownDebt = 0;
+  });
+
+  /** Enters a payment or reversal in an account under which the other cluster has been billed 100 EUR. */
+  function enter(plan: typeof planPayment, euros: number, reference: string, day?: number): Payment {
+    const unpaid = { wallUs: 0, paidMicros: 0, lastPaid: null };
+    const statements = [
+      { ...unpaid, number: 1, givenMicros: 100e6, takenMicros: 0 },
+      { ...unpaid, number: 2, givenMicros: 0, takenMicros: ownDebt },
+    ];
+    const outstandingMicros = 100e6 - ownDebt - sumReceived(payments, true) + sumReceived(payments, false);
+    const account = {
+      cluster: 'france',
+      currency: 'EUR',
+      isLeft: true,
+      outstandingMicros,
+      statements,
+      payments,
+    };
+    const typed: TypedPayment = {
+      micros: euros * 1e6,
+      reference,
+      wallUs: (day ?? 50) * DAY_US,
+      isDated: day !== undefined,
+    };
+    payments.push(plan(account, typed, payments.length));
+    return payments.at(-1)!;
+  }
+  const pay = (euros: number, reference: string, day?: number) => enter(planPayment, euros, reference, day);
+  const reverse = (euros: number, reference = '', day?: number) => enter(planReversal, euros, reference, day);
+
   it('is refused if it repeats any earlier one', () => {
-    const first = pay([], 5, 'bank 31');
-    const earlier = [first, pay([first], 7, 'bank 32', 1)];
-    expect(() => pay(earlier, 5, 'bank 31', 3), 'days later').to.throw(/already entered/);
-    expect(() => pay(earlier, 5, 'bank 31', 0, true), 'with the same date').to.throw(/already entered/);
-    expect(() => pay([pay([], 5, 'caf\u00e9')], 5, 'cafe\u0301')).to.throw(/already entered/);
-    expect(() => pay([pay([], 5, '')], 5, ''), 'without a reference').to.throw(/already entered/);
+    pay(5, 'caf\u00e9 31', 1);
+    pay(7, '');
+    expect(() => pay(5, 'caf\u00e9 31'), 'weeks later').to.throw(/already entered/);
+    expect(() => pay(5, 'caf\u00e9 31', 3), 'with a slightly different date').to.throw(/already entered/);
+    expect(() => pay(5, 'Cafe\u0301  31 '), 'retyped').to.throw(/already entered/);
+    expect(() => pay(7, ''), 'without a reference').to.throw(/already entered/);
   });
 
   it('is a new one with another amount, reference or stated date', () => {
-    const earlier = [pay([], 5, 'rent'), pay([], 5, '')];
-    expect(pay(earlier, 6, 'rent').repeat).to.equal(0);
-    expect(pay(earlier, 5, 'rent 2').repeat).to.equal(0);
-    expect(pay(earlier, 5, 'rent', 30, true).repeat).to.equal(1);
-    expect(pay(earlier, 5, '', 3).repeat).to.equal(1);
-  });
-
-  it('may not exceed the debt', () => {
-    expect(() => pay([pay([], 60, 'a')], 41, 'b')).to.throw(
-      /owes 0.00004 EUR under jointly signed statements/,
+    pay(5, 'rent', 1);
+    pay(5, '', 1);
+    const repeats = [pay(6, 'rent'), pay(5, 'rent 2'), pay(5, 'rent', 30), pay(5, '', 3)].map(
+      ({ repeat }) => repeat,
     );
+    expect(repeats).to.deep.equal([0, 0, 1, 1]);
   });
 
-  it('is reversed once, under its own date, and can then be entered again', () => {
-    const earlier = [pay([], 5, 'a', 1), pay([], 7, 'b', 2)];
-    const reversal = planReversal(accountWith(...earlier), 5, '');
-    expect(reversal).to.include({ isReversal: true, micros: 5, wallUs: DAY_US });
-    const account = accountWith(...earlier, reversal);
-    expect(() => planReversal(account, 5, '')).to.throw(/already entered/);
-    expect(() => planReversal(account, 8, 'more')).to.throw(/must be positive and no larger/);
-    expect(pay([...earlier, reversal], 5, 'a', 3).repeat).to.equal(1);
+  it('may not exceed the debt before set-off', () => {
+    ownDebt = 30e6;
+    pay(60, 'a');
+    expect(() => pay(41, 'b')).to.throw(/owes 10.00 EUR .*, or 40.00 EUR before our own debts are set off/);
+    pay(40, 'b');
+    expect(() => pay(30, 'ours')).to.throw(/we owe france 30.00 EUR, and only its operators/);
+  });
+
+  it('may refund what this cluster has overpaid', () => {
+    payments.push({ ...pay(100, 'a'), isToLeft: false, micros: 70e6 });
+    expect(pay(70, 'refund').micros).to.equal(70e6);
+  });
+
+  it('is reversed at most once, and only if it exists', () => {
+    pay(5, 'a', 1);
+    pay(5, 'b', 2);
+    expect(reverse(5)).to.include({ isReversal: true, reference: 'b', wallUs: 2 * DAY_US });
+    expect(() => reverse(5)).to.throw(/already entered/);
+    expect(() => reverse(5, 'b')).to.throw(/already entered/);
+    expect(() => reverse(4)).to.throw(/no such payment/);
+    expect(() => reverse(5, 'never paid')).to.throw(/no such payment/);
+    reverse(5, '', 1);
+    expect(sumReceived(payments, true)).to.equal(0);
+  });
+
+  it('can be entered and reversed again after a reversal', () => {
+    for (let round = 0; round < 2; round++) {
+      pay(5, 'a');
+      expect(sumReceived(payments, true)).to.equal(5e6);
+      reverse(5, 'a');
+      expect(sumReceived(payments, true)).to.equal(0);
+    }
   });
 });

@@ -4,6 +4,7 @@ import { copyFileSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { expect } from 'chai';
+import { RECORDS_FILE } from '../../../live/devices/stored-format.ts';
 import { startFederation, type Federation } from '../../../live/pilot/federation.ts';
 import { loadScenario } from '../../../sim/run/load.ts';
 import { askUntil, makeFolder, removeFolder, until } from '../../live/support/pilot.ts';
@@ -73,7 +74,9 @@ describeLong('watershed ledger settle', function () {
     const [entry] = await listEntries('france');
     expect(entry).to.include({ micros: debt.outstandingMicros, state: 'settled', isGiven: true });
     expect((await listEntries('germany'))[0]).to.include({ id: entry!.id, isGiven: false });
-    expect(await ledger('settle --entries')).to.match(new RegExp(`Statement 1.*\n +${entry!.id} +used`));
+    expect(await ledger('settle --entries')).to.match(
+      new RegExp(`Statement 1.*\n +${entry!.id} +served by us`),
+    );
 
     expect(await ledger('settle germany 0.5EUR --reference 31')).to.contain('0.50 EUR received from');
     expect(await ledger('settle germany 0.5EUR --reference 31')).to.contain('is already entered');
@@ -93,6 +96,23 @@ describeLong('watershed ledger settle', function () {
     expect(await ledger('settle germany 0.25EUR --reference 32')).to.contain('0.25 EUR received from');
     expect(await says('--node germany', /settlement france +1\.05 +0\.30/)).to.equal(true);
     expect(await says('--node france', /settlement germany +0\.30 +1\.05 +-0\.75/)).to.equal(true);
+  });
+
+  it('resubmits a payment from the key folder after every bridge has lost it', async () => {
+    const scenario = loadScenario(join(folder, 'two.yaml'));
+    const files = federation.nodes
+      .filter(({ types }) => types.includes('bridge'))
+      .map((bridge) => join(bridge.folder, RECORDS_FILE));
+    await federation.stop();
+    const backups = files.map((file) => readFileSync(file));
+    federation = await startFederation(scenario, { folder: join(folder, 'live') });
+    expect(await says('settle germany 0.1EUR --reference 33', /received from/)).to.equal(true);
+    await federation.stop();
+    files.forEach((file, i) => writeFileSync(file, backups[i]!));
+    federation = await startFederation(scenario, { folder: join(folder, 'live') });
+
+    expect(await says('settle', /resubmitted 1 payment between clusters/)).to.equal(true);
+    expect(await says('--node germany', /settlement france +1\.15 +0\.30/)).to.equal(true);
   });
 
   it('keeps the charge for an answer that came just before the federation stopped', async () => {

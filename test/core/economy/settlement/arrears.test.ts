@@ -57,10 +57,13 @@ describe('R2-9: debts between clusters', () => {
     it('are owed again at every bridge after a payment is reversed', () => {
       trade.months(2);
       expect(trade.remit('spain', 'spain-1', 3)).to.equal('');
-      expect(trade.remit('spain', 'spain-2', 3, 'reversal', { isReversal: true })).to.equal('');
+      expect(trade.remit('spain', 'spain-2', 3, 'bank', { isReversal: true })).to.equal('');
       expect(trade.remit('spain', 'spain-1', 3), 'the reversed payment again').to.equal('');
       trade.months(0.5);
       expect(listDue()).to.deep.equal([3, 3, 3, 3]);
+      expect(serves(), 'the notice starts with the reversal').to.equal(true);
+      trade.months(0.6);
+      expect(serves()).to.equal(false);
       expect(trade.remit('spain', 'spain-1', 3, 'bank', { repeat: 1 })).to.equal('');
       expect(serves()).to.equal(true);
     });
@@ -79,7 +82,7 @@ describe('R2-9: debts between clusters', () => {
       expect(trade.remit('spain', 'spain-1', 1, 'bank 1')).to.equal('');
       expect(trade.remit('spain', 'spain-2', 0.5, 'bank 2')).to.equal('');
       trade.months(0.1);
-      expect(trade.remit('spain', 'spain-2', 1, 'bank 1'), 'on another date').to.equal('');
+      expect(trade.remit('spain', 'spain-2', 1, 'Bank 1 '), 'retyped on another date').to.equal('');
       trade.heal();
       trade.months(1);
       expect(listDue()).to.deep.equal([1.5, 1.5, 1.5, 1.5]);

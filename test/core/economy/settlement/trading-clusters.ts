@@ -232,6 +232,7 @@ export class TradingClusters {
       repeat: 0,
       micros: requests * REQUEST_MICROS,
       wallUs: rig.nowUs + rig.wallOffsetUs,
+      enteredWallUs: rig.nowUs + rig.wallOffsetUs,
       reference,
       ...changes,
     });

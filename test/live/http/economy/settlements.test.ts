@@ -74,7 +74,7 @@ describe('settlement of debts between clusters (R2-9)', () => {
     expect(running).to.deep.equal({ givenMicros: REQUEST_MICROS, takenMicros: 0 });
   });
 
-  it('allocates payments to the oldest statements first, and reversals to the newest', async () => {
+  it('allocates payments to the oldest statements first, without the reversed ones', async () => {
     const listPaid = async () =>
       (await read()).statements.map((one) => [one.paidMicros / REQUEST_MICROS, one.lastPaid?.reference]);
     for (const reference of ['a', 'b']) {
@@ -87,7 +87,7 @@ describe('settlement of debts between clusters (R2-9)', () => {
       [0, undefined],
     ]);
     expect((await read()).outstandingMicros).to.equal(0);
-    trade.remit('spain', 'spain-1', 2, 'reversal', { isReversal: true });
+    trade.remit('spain', 'spain-1', 2, 'b', { isReversal: true });
     expect(await listPaid()).to.deep.equal([
       [2, 'a'],
       [0, undefined],
