@@ -71,10 +71,9 @@ function printEntries(report: SettlementReport, entries: readonly EntryReport[],
   const printGroup = (title: string, group: readonly EntryReport[]): void => {
     printLine(`\n  ${title}`);
     for (const { id, time, isGiven, micros } of group) {
-      const did = isGiven ? 'served by us' : 'used by us  ';
-      printLine(
-        `    ${escapeControls(id)}  ${did}  ${formatAmount(micros, currency)}  ${time ?? ''}`.trimEnd(),
-      );
+      const what = `${isGiven ? 'served' : 'used  '} ${formatAmount(micros, currency)}`;
+      const when = time?.slice(0, 19).replace('T', ' ') ?? '';
+      printLine(`    ${escapeControls(id)} ${what}  ${when}`.trimEnd());
     }
   };
   for (const { number, wallUs, givenMicros, takenMicros } of statements) {
