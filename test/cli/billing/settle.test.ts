@@ -111,7 +111,7 @@ describeLong('watershed ledger settle', function () {
     files.forEach((file, i) => writeFileSync(file, backups[i]!));
     federation = await startFederation(scenario, { folder: join(folder, 'live') });
 
-    expect(await says('settle', /resubmitted 1 payment between clusters/)).to.equal(true);
+    expect(await says('settle', /paid last at .* \(33\)/)).to.equal(true);
     expect(await says('--node germany', /settlement france +1\.15 +0\.30/)).to.equal(true);
   });
 
