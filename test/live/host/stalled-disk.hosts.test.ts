@@ -35,7 +35,7 @@ describe('a node whose disk stalls', function () {
     const operator = [...node.gateway, '--key', keys[0]!];
     await must('ledger', 'tariff', '--fixed', '1EUR', '--lifeline', '20', '--block', '0.01EUR', ...operator);
     await must('ledger', 'subscribe', user.id, ...operator);
-    subscriber = new Subscriber(user, [node.url], () => 0, true);
+    subscriber = new Subscriber(user, [node.url], () => 0);
     writer = new PodWriter(user, [node.url], 1, true);
     await eventually('a pod', () => writer.create());
     await eventually('an answer', () => subscriber.ask());
