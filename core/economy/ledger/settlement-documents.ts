@@ -71,7 +71,6 @@ const statementTerms = {
 export const statementTermsShape = record(statementTerms);
 export type StatementTerms = Readonly<Of<typeof statementTermsShape>>;
 export const bridgeSignatureShape = record({ bridge: peer, signature: text(256) });
-export type BridgeSignature = Readonly<Of<typeof bridgeSignatureShape>>;
 export const statementShape = record({
   ...statementTerms,
   /** A bridge of `left` signs first, then a bridge of `right`. A statement with one signature is an offer. */

@@ -18,7 +18,7 @@ interface Served {
   readonly takenMicros: number;
 }
 
-export interface StatementReport extends Served {
+interface StatementReport extends Served {
   readonly number: number;
   /** The end of the statement's period. */
   readonly wallUs: number;
