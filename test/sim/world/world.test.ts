@@ -17,7 +17,7 @@ import { nodeRecordOf } from '../support/faulty-world.ts';
 import { tinyNode, tinyScenario } from '../support/tiny-scenario.ts';
 import { itLong } from '../../support/long.ts';
 
-const TINY_DIGEST = '6f3f84316c8e0872';
+const TINY_DIGEST = '4f799b1256cad4ee';
 
 const SECOND_US = 1_000_000;
 
