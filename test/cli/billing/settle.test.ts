@@ -74,9 +74,7 @@ describeLong('watershed ledger settle', function () {
     const [entry] = await listEntries('france');
     expect(entry).to.include({ micros: debt.outstandingMicros, state: 'settled', isGiven: true });
     expect((await listEntries('germany'))[0]).to.include({ id: entry!.id, isGiven: false });
-    expect(await ledger('settle --entries')).to.match(
-      new RegExp(`Statement 1.*\n +${entry!.id} +served`),
-    );
+    expect(await ledger('settle --entries')).to.match(new RegExp(`Statement 1.*\n +${entry!.id} +served`));
 
     expect(await ledger('settle germany 0.5EUR --reference 31')).to.contain('0.50 EUR received from');
     expect(await ledger('settle germany 0.5EUR --reference 31')).to.contain('is already entered');

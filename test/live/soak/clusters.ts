@@ -53,9 +53,16 @@ export async function startTrade(hosts: Hosts, upstreamUrl: string, bridges: num
   await peer(atBridge(town), atBridge(lab), '--import', MODEL, '--price', euros(PRICES[0]));
   await operate(
     town,
-    ...['ledger', 'tariff', '--fixed', euros(TARIFF.fixedMicros), '--lifeline', `${TARIFF.freeAnswers}`],
-    ...['--block', `${TARIFF.firstBlockTokens}=${euros(TARIFF.firstPrice)}`],
-    ...['--block', euros(TARIFF.secondPrice)],
+    'ledger',
+    'tariff',
+    '--fixed',
+    euros(TARIFF.fixedMicros),
+    '--lifeline',
+    `${TARIFF.freeAnswers}`,
+    '--block',
+    `${TARIFF.firstBlockTokens}=${euros(TARIFF.firstPrice)}`,
+    '--block',
+    euros(TARIFF.secondPrice),
   );
   door.trust();
   const members: Member[] = [];
@@ -98,8 +105,17 @@ export function operate(side: Side, ...words: string[]): Promise<string> {
 /** Resolves once every bridge lists the new price as in force. */
 export async function changePrice({ town, lab }: Trade, price: number): Promise<void> {
   const { out } = await must(
-    ...['cluster', 'peer', lab.name, '--import', MODEL, '--price', euros(price)],
-    ...['--folder', town.bridges[0].folder, '--key', town.keys[0]],
+    'cluster',
+    'peer',
+    lab.name,
+    '--import',
+    MODEL,
+    '--price',
+    euros(price),
+    '--folder',
+    town.bridges[0].folder,
+    '--key',
+    town.keys[0],
   );
   await approve(atBridge(lab), /^Signed (\S+)\./m.exec(out)![1]);
   for (const { name, folder } of [...town.bridges, ...lab.bridges])

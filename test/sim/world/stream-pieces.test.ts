@@ -52,10 +52,7 @@ describe('the interval between stream pieces', () => {
   it('gets a warning only if it is coarse and there is loss', () => {
     const fault = (text: string) => `faults: [{ at: 20s, ${text} }]`;
     const link = 'between: [fr/a100-1, fr/gateway-1]';
-    for (const more of [
-      'network: { loss: 1% }',
-      fault(`for: 30s, loss: { ${link}, chance: 5% }`),
-    ]) {
+    for (const more of ['network: { loss: 1% }', fault(`for: 30s, loss: { ${link}, chance: 5% }`)]) {
       expect(simulate(replay(more)).summary().warnings?.join(), more).to.include('parameters.piece');
       expect(listPieceWarnings(replay(`${more}\n${FINE}`)), more).to.deep.equal([]);
     }
