@@ -193,9 +193,14 @@ export class NodeRuntime {
     const { live } = this;
     const endMs = performance.now() + withinMs;
     live.isDraining = true;
+    const mayWait = (): boolean => performance.now() < endMs && signal?.aborted !== true;
+    // A split batch still has requests to send, which a draining core would refuse.
+    const batches = this.user?.batches;
+    if (batches !== undefined) batches.isStopping = true;
+    while ((batches?.openCount ?? 0) > 0 && mayWait()) await sleep(STOP_POLL_US / 1_000);
     this.console.ask(DRAIN, {}, () => true);
     const stop = new CleanStop();
-    while (performance.now() < endMs && signal?.aborted !== true) {
+    while (mayWait()) {
       await sleep(STOP_POLL_US / 1_000);
       const action = stop.poll(live.driver.node);
       if (action === 'store') this.console.ask(DRAIN, {}, () => true);
@@ -262,7 +267,7 @@ export class NodeRuntime {
     const server = answer === null ? null : nameOf(live, answer.servedBy);
     const request = requestIdOf(live, ending);
     const outcome = ERROR_CODES[code]!;
-    const why = answer === null ? describeFailure(ending.refused) : {};
+    const why = answer === null ? describeFailure(live, ending.refused) : {};
     this.log.info({ request, model: question.model, outcome, servedBy, server, ...why }, 'request ended');
     this.operations.onEnded(ending);
     this.events.onEnded?.(ending);

@@ -81,10 +81,12 @@ export function describeReason(reason: Reason): { readonly detail: string; reado
 }
 
 /** Returns the fields with which the log explains a failed request. `refused` is null if the gateway gave up waiting. */
-export function describeFailure(refused: Refused | null): Record<string, unknown> {
+export function describeFailure(live: LiveNode, refused: Refused | null): Record<string, unknown> {
   if (refused === null) return { detail: 'the gateway stopped, or received no usable answer in time' };
   const detail = detailOf(refused.code, refused);
-  const rejected = [...new Set(refused.rejected.map(({ reason }) => REJECTION_REASONS[reason]))];
+  const rejected = refused.rejected.map(
+    ({ peer, reason }) => `${nameOf(live, peer)}: ${REJECTION_REASONS[reason]}`,
+  );
   return {
     reason: codeOf(detail) ?? undefined,
     detail: [explain(detail), ...rejected].filter((text) => text !== '').join('; '),

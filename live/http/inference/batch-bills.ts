@@ -25,6 +25,8 @@ export interface BatchBill {
 }
 
 export class BatchBills {
+  /** True once the node waits for its open batches before a stop. No further batch may begin. */
+  isStopping = false;
   private readonly driver: Driver;
   /** The open batches by number, each with the function that ends its wait for a receipt. */
   private readonly open = new Map<number, (isStored: boolean) => void>();

@@ -1,6 +1,13 @@
 /** Embeds a batch of texts. A large one is split into consecutive requests, because one answer holds at most 4 MiB. */
+import { setTimeout as sleep } from 'node:timers/promises';
 import type { Request } from 'express';
 import type { Peer } from '../../../core/kernel/peers.ts';
+import {
+  CLUSTER_UNREACHABLE,
+  NO_CAPABLE_NODE,
+  NOT_READY,
+  OVERLOADED,
+} from '../../../core/schema/outcomes.ts';
 import { MAX_CONTENT_BYTES } from '../../devices/contents.ts';
 import { ANSWER_HEADER_BYTES, MAX_VECTOR_BYTES } from '../../devices/payloads.ts';
 import type { EmbedTask, Output, Task } from '../../inference/task.ts';
@@ -15,6 +22,15 @@ const FIRST_PART_TEXTS = textsPerPart(MAX_VECTOR_BYTES);
 const NOT_RECORDED = new ApiError(503, 'not_ready', 'The gateway could not record the usage. Retry later.', {
   retryAfterMs: 1_000,
 });
+
+const STOPPING = new ApiError(503, 'not_ready', 'The gateway is shutting down. Retry later.', {
+  retryAfterMs: 1_000,
+});
+
+/** A later part is retried after these refusals. A node that has just been paused needs a few seconds to be found again. */
+const PASSING_REFUSALS = [NO_CAPABLE_NODE, NOT_READY, OVERLOADED, CLUSTER_UNREACHABLE];
+const RETRY_MS = 2_000;
+const RETRIES = 5;
 
 export interface Served {
   readonly ending: RequestOutcome;
@@ -44,6 +60,7 @@ export class EmbeddingBatches {
   /** Passes the joined result of all parts to `deliver`, or that of the first part that fails. Only the former is billed. */
   async serve(batch: BatchRequest, deliver: (served: Served) => Promise<void>): Promise<void> {
     if (batch.task.inputs.length <= FIRST_PART_TEXTS) return deliver(await this.askInParts(batch));
+    if (this.bills.isStopping) throw STOPPING;
     const bill = this.bills.begin(batch.person, batch.leftMs());
     if (bill === null) throw new ShareUsed();
     try {
@@ -72,7 +89,8 @@ export class EmbeddingBatches {
     for (;;) {
       await reserve(request, bodyBytes + task.inputs.length * vectorBytes, batch.leftMs());
       const inputs = task.inputs.slice(vectors.length, vectors.length + count);
-      const { ending, output } = await batch.ask({ ...task, inputs }, bill?.originBoot);
+      const retries = vectors.length === 0 ? 0 : RETRIES;
+      const { ending, output } = await askPart(batch, { ...task, inputs }, bill, retries);
       if (ending.answer === null || output?.kind !== 'embeddings') return { ending, output: null };
       vectors.push(...output.vectors);
       contextTokens += ending.answer.contextTokens;
@@ -86,6 +104,20 @@ export class EmbeddingBatches {
       count = textsPerPart(vectorBytes);
     }
   }
+}
+
+async function askPart(
+  batch: BatchRequest,
+  part: Task,
+  bill: BatchBill | undefined,
+  retries: number,
+): Promise<Served> {
+  const served = await batch.ask(part, bill?.originBoot);
+  const { refused } = served.ending;
+  const mayPass = refused !== null && PASSING_REFUSALS.includes(refused.code);
+  if (!mayPass || retries === 0 || batch.leftMs() < 2 * RETRY_MS) return served;
+  await sleep(RETRY_MS);
+  return batch.request.res!.closed ? served : askPart(batch, part, bill, retries - 1);
 }
 
 function textsPerPart(vectorBytes: number): number {

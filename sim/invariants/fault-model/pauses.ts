@@ -3,7 +3,7 @@ import type { ArmedFault } from '../../faults/fault-handler.ts';
 import type { FaultKind } from '../../scenario/faults/resolved-faults.ts';
 import type { Machine } from '../../world/machine.ts';
 import type { World } from '../../world/world.ts';
-import { LEAST_REMEMBERED } from '../requests/single-outcome.ts';
+import { LEAST_REMEMBERED } from '../support/constants.ts';
 import { parameterRangesOf } from '../support/node-conditions.ts';
 import { hadAdversary, isOnLink } from './history.ts';
 import { losesMessages } from './impediments.ts';

@@ -4,7 +4,7 @@ import type { UserRequest } from '../../people/users/user-request.ts';
 import type { World } from '../../world/world.ts';
 import { ALWAYS } from '../fault-model/limits.ts';
 import { deleteKeysBelow, InternalCheck, labelOf, type Handled, type Sent } from '../support/invariant.ts';
-import { LEAST_REMEMBERED } from './single-outcome.ts';
+import { LEAST_REMEMBERED } from '../support/constants.ts';
 
 /** The attempts that a node received for a request in one boot, and the runs that it made. */
 interface Work {

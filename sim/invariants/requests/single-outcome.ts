@@ -5,12 +5,9 @@ import type { UserRequest } from '../../people/users/user-request.ts';
 import type { World } from '../../world/world.ts';
 import { ALWAYS } from '../fault-model/limits.ts';
 import { deleteKeysBelow, Guarantee, labelOf, OK, type Sent } from '../support/invariant.ts';
-import { NOT_ACCEPTED, SKEW_US } from '../support/constants.ts';
+import { LEAST_REMEMBERED, NOT_ACCEPTED, SKEW_US } from '../support/constants.ts';
 import { parameterRangesOf } from '../support/node-conditions.ts';
 import { countedSinceUs } from '../fault-model/clock-jumps.ts';
-
-/** The most requests that one node receives in two minutes in any bundled scenario. */
-export const LEAST_REMEMBERED = 10_000;
 
 /** Checks that each request has one final outcome and at most one answer (R5.3-2). */
 export class SingleOutcomeCheck extends Guarantee {

@@ -49,3 +49,6 @@ export const SKEW_US = 30_000_000;
 export const DRIFT_US = 10_000;
 /** The fraction of a timeout that has certainly not expired, given clock drift. */
 export const SURELY_UNEXPIRED = 0.99;
+
+/** The most requests that one node receives in two minutes in any bundled scenario. */
+export const LEAST_REMEMBERED = 10_000;

@@ -73,6 +73,14 @@ describe('large requests to a gateway whose model runs on another node', functio
     await expectBilled(1);
   });
 
+  it('a batch continues after a node has briefly refused a later part', async () => {
+    const { upstream } = cluster;
+    const fail = reply(500, { error: { message: 'busy' } });
+    upstream.script = (...args) => (upstream.requests.length === 2 ? fail : embed)(...args);
+    expect((await send(numbers(200))).status).to.equal(200);
+    await expectBilled(200);
+  });
+
   it('R2-13: more photos than fit in a share wait their turn, and reach the model unchanged', async () => {
     cluster.upstream.script = answer('ok');
     const urls = numbers(10).map(() => `data:image/png;base64,${randomBytes(6e6).toString('base64')}`);
@@ -85,5 +93,16 @@ describe('large requests to a gateway whose model runs on another node', functio
       ({ body }) => body['messages'][0].content[0].image_url.url,
     );
     expect(urls.every((url) => received.includes(url))).to.equal(true);
+  });
+
+  it('a clean stop of the gateway lets a batch finish its later parts', async () => {
+    const { upstream, gateway } = cluster;
+    let stopped: Promise<void> | undefined;
+    upstream.script = (...args) => {
+      stopped ??= gateway.stop();
+      setTimeout(() => embed(...args), 500);
+    };
+    expect((await send(numbers(400))).status).to.equal(200);
+    await stopped;
   });
 });
