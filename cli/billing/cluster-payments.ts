@@ -5,6 +5,7 @@ import {
   sumReceived,
   type Payment,
 } from '../../core/economy/settlement/payments.ts';
+import { minorUnitOf } from '../../core/economy/billing/currencies.ts';
 import { HOUR_US } from '../../core/kernel/time.ts';
 import { formatAmount } from '../../live/client/amount-text.ts';
 import { isSameDay, type BankLine } from '../../live/client/repeated-payments.ts';
@@ -34,7 +35,7 @@ function hasReference({ reference }: BankLine, typed: BankLine): boolean {
   return foldReference(reference) === foldReference(typed.reference);
 }
 
-/** Returns the payment to record. Throws UsageError if it is already recorded, or exceeds the debt. */
+/** Returns the payment to record. Throws UsageError if it is already recorded. */
 export function planPayment(account: Account, typed: TypedPayment, nowUs: number): Payment {
   const { micros, wallUs, reference, isDated } = typed;
   const earlier = listReceived(account, micros).filter((one) => hasReference(one, typed));
@@ -48,7 +49,7 @@ export function planPayment(account: Account, typed: TypedPayment, nowUs: number
     throw new UsageError(
       `a payment with the same amount and reference is already entered for ${formatTime(repeated.wallUs)}; for a new payment, use a different --reference`,
     );
-  checkAmount(account, micros);
+  if (micros === 0) throw new UsageError('the payment must be positive');
   const repeat = Math.max(-1, ...earlier.map((one) => one.repeat)) + 1;
   return {
     isToLeft: account.isLeft,
@@ -61,23 +62,21 @@ export function planPayment(account: Account, typed: TypedPayment, nowUs: number
   };
 }
 
-/** A cluster may pay the net amount, which includes a refund, or its statements without setting off this cluster's. */
-function checkAmount(account: Account, micros: number): void {
+/**
+ * Describes a payment that exceeds the debt, or returns null. A cluster may pay the net amount, which includes a refund, or
+ * its statements without setting off this cluster's. A bank transfer is rounded up to the currency's smallest unit.
+ */
+export function describeOverpayment(account: Account, micros: number): string | null {
   const { cluster, currency, isLeft, outstandingMicros, statements, payments } = account;
-  if (micros === 0) throw new UsageError('the payment must be positive');
   const billed = statements.reduce((sum, one) => sum + Math.max(0, one.givenMicros - one.takenMicros), 0);
   const gross = billed - sumReceived(payments, isLeft);
-  if (micros <= Math.max(gross, outstandingMicros)) return;
+  if (micros < Math.max(gross, outstandingMicros, 0) + minorUnitOf(currency)) return null;
   const amountOf = (amount: number): string => formatAmount(amount, currency);
   if (outstandingMicros < 0 && gross <= 0)
-    throw new UsageError(
-      `we owe ${cluster} ${amountOf(-outstandingMicros)}, and only its operators can record that we have paid`,
-    );
-  const before =
-    gross > Math.max(0, outstandingMicros) ? `, or ${amountOf(gross)} before our own debts are set off` : '';
-  throw new UsageError(
-    `${cluster} owes ${amountOf(Math.max(0, outstandingMicros))} under jointly signed statements${before}; the payment must be no larger`,
-  );
+    return `We owe ${cluster} ${amountOf(-outstandingMicros)}, and only its operators can record that we have paid. This entry would say that ${cluster} has paid us.`;
+  const net = Math.max(0, outstandingMicros);
+  const before = gross > net ? `, or ${amountOf(gross)} before our own debts are set off` : '';
+  return `${cluster} owes only ${amountOf(net)} under jointly signed statements${before}. The rest of this payment would become its credit.`;
 }
 
 /** Returns the reversal of the latest payment that matches. It has the payment's identity, so it can count only once. */

@@ -293,6 +293,7 @@ function addLedgerCommands(program: CliCommand): void {
     .option('--on <date>', DATE_HELP)
     .option('--reverse', 'undo the last payment of this amount, or the one that --reference or --on names')
     .option('--entries', 'list the answers and payments behind each sum')
+    .yesOption()
     .jsonOption('print the debts as JSON')
     .examples(
       'ledger settle',

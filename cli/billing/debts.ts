@@ -13,7 +13,8 @@ import {
 import { ClusterClient, keyFolder, type ClusterOptions } from '../connection/cluster-client.ts';
 import { keepPayment } from '../connection/key-folder.ts';
 import { readBankLine, type BankOptions } from './bank-reference.ts';
-import { planPayment, planReversal } from './cluster-payments.ts';
+import { confirmDestruction, type YesOption } from '../terminal/confirm.ts';
+import { describeOverpayment, planPayment, planReversal } from './cluster-payments.ts';
 import { describeBalance, printAccount } from './debt-lines.ts';
 import { warnIfIncomplete } from './incomplete.ts';
 import { formatTime } from '../governance/format.ts';
@@ -21,7 +22,7 @@ import { escapeControls, printLine } from '../terminal/lines.ts';
 import { UsageError } from '../terminal/usage.ts';
 import { isoTime, printJson, refuseJson, type JsonOption } from '../terminal/json.ts';
 
-interface SettleOptions extends ClusterOptions, BankOptions, JsonOption {
+interface SettleOptions extends ClusterOptions, BankOptions, JsonOption, YesOption {
   readonly reverse?: boolean;
   readonly entries?: boolean;
 }
@@ -74,7 +75,10 @@ export async function settleDebts(
   const micros = readAmount(amount, currency);
   const typed = { ...readBankLine(options, wallUs), micros, isDated: options.on !== undefined };
   const isReversal = options.reverse === true;
+  warnIfIncomplete(report, 'The figures', RETRY);
   const payment = (isReversal ? planReversal : planPayment)(settlement, typed, wallUs);
+  const overpayment = isReversal ? null : describeOverpayment(settlement, micros);
+  if (overpayment !== null) await confirmDestruction({ description: [overpayment], yes: options.yes });
   const terms = termsOfPayment(settlement, payment);
   const signature = signHash(identity, nameOf(ids, 'remittance', terms));
   const remittance: Remittance = { ...terms, operator: ids.peerOf(identity.id), signature };

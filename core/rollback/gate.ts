@@ -5,6 +5,7 @@ import { POD_ERASE } from '../economy/erasure/erasure.ts';
 import { LEDGER_SUBMIT, LEDGER_SUBMITTED } from '../economy/ledger.ts';
 import type { LedgerDocument } from '../economy/ledger/documents.ts';
 import { nameOfDocument } from '../economy/ledger/names.ts';
+import type { Remittance } from '../economy/ledger/settlement-documents.ts';
 import { REMITTANCE } from '../economy/settlement/remittances.ts';
 import type { Node, Step } from '../feature/node.ts';
 import type { GovernanceDocument } from '../governance/documents/documents.ts';
@@ -72,10 +73,17 @@ function isOperatorsOrder(node: Node, { kind, from, body }: Envelope): boolean {
   if (kind === POD_ERASE) return true;
   // Like a lock, a demotion takes rights away. A revocation also silences a stolen host that keeps closing the cluster.
   if (kind === RULE && isDemotion(body.ruling)) return false;
+  if (kind === REMITTANCE && isResubmitted(node, body)) return false;
   // Members and peered bridges pass on documents of these kinds that another node has accepted.
   const isSigned = kind === RULE || kind === REMITTANCE || kind === kinds.MODEL_NEWS;
   const isFromPartner = node.bridge !== null && sessionWith(node.bridge.sessions, from) !== null;
   return isSigned && !isFromPartner && (node.membership?.table.find(from) ?? -1) < 0;
+}
+
+/** Returns true for a payment from before the rollback, whose signer has already brought the decisions that it knows. */
+function isResubmitted(node: Node, { operator, payment }: Remittance): boolean {
+  const { wallUs, resubmitted } = rollbackStatusOf(node)!;
+  return resubmitted.includes(operator) && (payment?.enteredWallUs ?? Infinity) <= wallUs;
 }
 
 function isRefusedUse(node: Node, envelope: Envelope): boolean {

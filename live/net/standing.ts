@@ -1,4 +1,6 @@
 /** Classifies the keys that connect to the peer listener, and decides which messages each class may send. */
+import { hasAccountWith } from '../../core/economy/settlement/parties.ts';
+import { settlement } from '../../core/economy/settlement/settlement.ts';
 import { GOVERNANCE_PAGE, GOVERNANCE_QUERY, isLogOffer } from '../../core/governance/catch-up.ts';
 import { LEFT } from '../../core/membership/member.ts';
 import { memberStateOf } from '../../core/membership/members.ts';
@@ -12,8 +14,11 @@ import type { Envelope } from '../../core/kernel/envelope.ts';
 import { findTester } from '../../core/membership/testers.ts';
 import { isForTester } from '../../core/trust/tester-certificate.ts';
 
-/** A `bridge` belongs to a peered cluster, and a `tester` to `conform`. A node that has left, expired or been removed is a `stranger`. */
-export type PeerClass = 'member' | 'bridge' | 'tester' | 'stranger';
+/**
+ * A `bridge` belongs to a peered cluster, and a `tester` to `conform`. A `former-bridge` belongs to a cluster whose priced
+ * peering has ended, and may only settle the account. A node that has left, expired or been removed is a `stranger`.
+ */
+export type PeerClass = 'member' | 'bridge' | 'former-bridge' | 'tester' | 'stranger';
 
 /** The transport's view of the core's current members and peered bridges. */
 export interface KnownPeers {
@@ -30,7 +35,9 @@ function standingOf(node: Node, peer: Peer | null): PeerClass {
   if (peer === null) return 'stranger';
   if ((memberStateOf(node, peer) ?? LEFT) !== LEFT) return 'member';
   if (findTester(node, peer) !== undefined) return 'tester';
-  return node.bridge !== null && sessionWith(node.bridge.sessions, peer) !== null ? 'bridge' : 'stranger';
+  if (node.bridge === null) return 'stranger';
+  if (sessionWith(node.bridge.sessions, peer) !== null) return 'bridge';
+  return hasAccountWith(node, peer) ? 'former-bridge' : 'stranger';
 }
 
 /** Returns true for a member, a contact through which this node joins, or a peered bridge, even before it has replied. */
@@ -57,6 +64,8 @@ export function isWelcome({ kind, body }: Envelope): boolean {
   return kind === kinds.JOINED ? !isForTester(body.certificate) : kind === kinds.PEERING;
 }
 
+const SETTLEMENT_KINDS: readonly number[] = settlement.messages!.map(({ kind }) => kind);
+
 /** Returns true if a peer may send this kind. A newly welcomed peer may read the decision log, to verify the welcome. */
 export function maySend(standing: PeerClass, kind: number, isWelcomed: boolean): boolean {
   if (standing === 'member') return true;
@@ -64,5 +73,6 @@ export function maySend(standing: PeerClass, kind: number, isWelcomed: boolean):
   if (standing === 'tester') return KINDS[kind]!.tester !== undefined;
   // A gateway's core accepts user requests from any key, so bridges must not be able to send them on this port.
   if (standing === 'bridge') return !KINDS[kind]!.isOfUsers;
+  if (standing === 'former-bridge' && SETTLEMENT_KINDS.includes(kind)) return true;
   return KINDS[kind]!.allowsStrangers || (isWelcomed && kind === GOVERNANCE_QUERY);
 }

@@ -4,7 +4,6 @@ import { counterpartyName } from '../../core/economy/settlement/parties.ts';
 import { accountsOf } from '../../core/economy/settlement/state.ts';
 import type { Node } from '../../core/node/node-state.ts';
 import { formatAmount } from '../client/amount-text.ts';
-import { dayOf } from '../client/expiry.ts';
 import { shellWord, warning, type Problem } from './problem.ts';
 
 export function listDebtProblems(node: Node, nowUs: number): Problem[] {
@@ -13,7 +12,8 @@ export function listDebtProblems(node: Node, nowUs: number): Problem[] {
   return accountsOf(settlement).flatMap(({ account, arrears, notice }) => {
     const cluster = counterpartyName(node, account);
     const describe = ({ micros, limitedWallUs }: Arrears, server: string): string => {
-      const when = limitedWallUs <= nowUs ? 'until it is paid' : `from ${dayOf(limitedWallUs / 1_000)}`;
+      const when =
+        limitedWallUs <= nowUs ? 'until it is paid' : `from ${new Date(limitedWallUs / 1_000).toISOString()}`;
       return `${formatAmount(micros, account.currency)} overdue, so ${server} serves it only lifeline requests ${when}.`;
     };
     const command = `watershed ledger settle ${shellWord(cluster)}`;

@@ -49,6 +49,12 @@ export function isParty({ node }: SettlementStep, { left, right }: Account, peer
   return isBridgeOf(node, left, peer) || isBridgeOf(node, right, peer);
 }
 
+/** Returns true if the peer is a bridge of another cluster with which this bridge has an account. */
+export function hasAccountWith(node: Node, peer: Peer): boolean {
+  const accounts = [...(node.features.settlement?.accounts.values() ?? [])];
+  return accounts.some(({ account }) => isBridgeOf(node, counterpartyOf(node, account), peer));
+}
+
 /** Returns true for a current operator. A partner's founders are in office until its decision log says otherwise. */
 function isInOfficeAt(node: Node, cluster: string, peer: Peer): boolean {
   const standing = node.config.partnerStandings?.find(({ genesis }) => genesis === cluster);

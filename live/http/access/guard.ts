@@ -152,7 +152,8 @@ function identifyNode({ transport, ids, driver }: LiveNode, { socket }: Request)
     throw new Denied(401, 'NOT_SIGNED', detail);
   }
   const standing = transport.standingOf(id);
-  if (standing !== 'stranger') return { peer: ids.peerOf(id), roles: [standing] };
+  if (standing !== 'stranger' && standing !== 'former-bridge')
+    return { peer: ids.peerOf(id), roles: [standing] };
   // A newcomer knows no members yet, so its refusal must not suggest that the caller was removed.
   if (certificateOf(driver.node) === null)
     throw new Denied(503, 'NOT_READY', 'this node has not joined its cluster yet', 1_000);

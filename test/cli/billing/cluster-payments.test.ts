@@ -1,5 +1,10 @@
 import { expect } from 'chai';
-import { planPayment, planReversal, type TypedPayment } from '../../../cli/billing/cluster-payments.ts';
+import {
+  describeOverpayment,
+  planPayment,
+  planReversal,
+  type TypedPayment,
+} from '../../../cli/billing/cluster-payments.ts';
 import { sumReceived, type Payment } from '../../../core/economy/settlement/payments.ts';
 
 const DAY_US = 86_400_000_000;
@@ -7,6 +12,8 @@ const DAY_US = 86_400_000_000;
 describe('a payment from another cluster', () => {
   let payments: Payment[];
   let ownDebt: number;
+  /** The question about the last entry. */
+  let question: string | null;
   beforeEach(() => {
     payments = [];
     ownDebt = 0;
@@ -34,6 +41,7 @@ describe('a payment from another cluster', () => {
       wallUs: (day ?? 50) * DAY_US,
       isDated: day !== undefined,
     };
+    question = describeOverpayment(account, typed.micros);
     payments.push(plan(account, typed, payments.length));
     return payments.at(-1)!;
   }
@@ -58,17 +66,22 @@ describe('a payment from another cluster', () => {
     expect(repeats).to.deep.equal([0, 0, 1, 1]);
   });
 
-  it('may not exceed the debt before set-off', () => {
+  it('needs a confirmation if it exceeds the debt before set-off by a cent', () => {
     ownDebt = 30e6;
     pay(60, 'a');
-    expect(() => pay(41, 'b')).to.throw(/owes 10.00 EUR .*, or 40.00 EUR before our own debts are set off/);
-    pay(40, 'b');
-    expect(() => pay(30, 'ours')).to.throw(/we owe france 30.00 EUR, and only its operators/);
+    pay(41, 'b');
+    expect(question).to.match(/owes only 10.00 EUR .*, or 40.00 EUR before our own debts are set off/);
+    reverse(41);
+    pay(40.009, 'b');
+    expect(question).to.equal(null);
+    pay(30, 'ours');
+    expect(question).to.match(/We owe france 30.009\d* EUR, and only its operators/);
   });
 
   it('may refund what this cluster has overpaid', () => {
     payments.push({ ...pay(100, 'a'), isToLeft: false, micros: 70e6 });
-    expect(pay(70, 'refund').micros).to.equal(70e6);
+    pay(70, 'refund');
+    expect(question).to.equal(null);
   });
 
   it('is reversed at most once, and only if it exists', () => {

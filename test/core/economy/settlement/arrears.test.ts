@@ -104,6 +104,22 @@ describe('R2-9: debts between clusters', () => {
       expect(trade.remit('spain', 'france-1', 3), 'submitted to the debtor’s bridge').to.equal('');
     });
 
+    it('R6.1-14: are paid again in a closed cluster, by the earlier payments of an operator that has resubmitted', () => {
+      const { rig } = trade;
+      const node = rig.node('spain-1');
+      const wallUs = rig.nowUs + rig.wallOffsetUs;
+      const close = (...resubmitted: number[]): void => {
+        const rollback = { wallUs, firstTerm: 0, resubmitted, isOpen: false, waived: [] };
+        Object.assign(node.hooks.ownFeatures(node), { rollback: { mark: null, rollback } });
+        node.config = { ...node.config, isClosed: true };
+      };
+      close();
+      expect(trade.remit('spain', 'spain-1', 1, 'early', { enteredWallUs: wallUs - 1 })).to.equal(null);
+      close(rig.peer('operator 1 of spain'));
+      expect(trade.remit('spain', 'spain-1', 1, 'new', { enteredWallUs: wallUs + 1 })).to.equal(null);
+      expect(trade.remit('spain', 'spain-1', 1, 'early', { enteredWallUs: wallUs - 1 })).to.equal('');
+    });
+
     it('are confirmed as paid only once the payment is on disk', () => {
       trade.rig.failsToStore = () => DISK_FULL;
       expect(trade.remit('spain', 'spain-1', 3)).to.equal(null);
