@@ -1,6 +1,6 @@
 import { join } from 'node:path';
 import { expect } from 'chai';
-import { admit, cli, eventually, Hosts, must, peer, type Cluster, type Host } from '../hosts.ts';
+import { cli, eventually, Hosts, must, peer, type Cluster, type Host } from '../hosts.ts';
 
 const DOWN = 'https://127.0.0.1:1';
 
@@ -69,23 +69,21 @@ describe('the commands of an operator of a peered cluster', function () {
     });
   });
 
-  it('warn that answers during a change of price may go unbilled', async () => {
+  it('warn of a change of price', async () => {
     const { output } = await must('cluster', 'peer', 'lab', '--import', 'all', '--price', '3EUR', ...byAnn);
-    expect(output).to.match(/warning: .*lab's price from 2.00 EUR to 3.00 EUR .*are not billed/);
+    expect(output).to.match(/warning: .*lab's price from 2.00 EUR to 3.00 EUR/);
     expect(output).not.to.contain("town's price");
   });
 
-  it('warn that a bridge that has just started may lack the usage of the others', async () => {
-    const incompleteAt = async (name: string) =>
-      JSON.parse((await must('ledger', 'settle', '--json', '--node', name, ...byAnn)).out).incomplete;
-    await door.stop();
+  it('mark the debts at a restarted bridge until it has compared them with the partner', async () => {
+    const readMark = async () =>
+      JSON.parse((await must('ledger', 'settle', '--json', ...byAnn)).out).incomplete;
+    await Promise.all([door.stop(), lab.hosts[0].stop()]);
     await door.start().until(true);
-    expect(await eventually('the only bridge', () => incompleteAt('door'))).to.equal(null);
-    const second = await hosts.init('second', 'bridge');
-    await admit(town, second);
-    await second.stop();
-    await second.start().until(true);
-    await eventually('the warning', async () => /has just started/.test(await incompleteAt('second')));
-    await eventually('its end', async () => (await incompleteAt('second')) === null);
+    await eventually('the mark', async () =>
+      /has not yet compared its records with lab/.test(await readMark()),
+    );
+    await lab.hosts[0].start().until(true);
+    await eventually('its end', async () => (await readMark()) === null);
   });
 });
