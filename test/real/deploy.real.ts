@@ -97,7 +97,9 @@ describe('the deployment files', function () {
       metrics!.port,
     ]);
     expect([ports[2].host_ip, metrics!.host]).to.deep.equal(['127.0.0.1', '0.0.0.0']);
-    expect(parseInt(grace)).to.be.above(drainTimeout / 1e6 + 5);
+    // Compose prints a duration such as 10m10s.
+    const [, minutes = 0, seconds = 0] = /^(?:(\d+)m)?(?:(\d+)s)?$/.exec(grace)!;
+    expect(60 * Number(minutes) + Number(seconds)).to.be.above(drainTimeout / 1e6 + 5);
     expect(readFileSync(join(build.context, build.dockerfile), 'utf8')).to.contain(
       `CMD ["node", "start", "${folder}"]`,
     );
