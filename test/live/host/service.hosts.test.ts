@@ -210,15 +210,24 @@ describe('node status in a council whose seats peer with one hub', function () {
 
   it('names a model that a partner has dropped, if members still ask for it under `--import all`', async () => {
     await answers(west, true);
-    await hub.hosts[1].stop('SIGKILL');
+    const gpu = hub.hosts[1];
+    await gpu.stop('SIGKILL');
+    await reports(west.hosts[0], /hub does not offer it now/);
+    const path = join(gpu.folder, 'node.yaml');
+    const settings = readFileSync(path, 'utf8');
+    writeFileSync(path, settings.replace(MODEL, 'town/other'));
+    await gpu.start().until(true);
     await eventually('the model is no longer offered', async () => {
-      expect((await statusOf(west.hosts[0].folder)).routes).to.have.length(0);
+      const { routes } = await statusOf(west.hosts[0].folder);
+      expect(routes!.map(({ model }) => model)).to.deep.equal(['town/other']);
     });
     await answers(west, false, 'town/misspelt');
     await isHealthy(west.hosts[0]);
     await answers(west, false);
     await reports(west.hosts[0], /town\/chat failed in hub: that cluster no longer offers it/);
-    await hub.hosts[1].start().until(true);
+    await gpu.stop();
+    writeFileSync(path, settings);
+    await gpu.start().until(true);
     await answers(west, true);
     await isHealthy(west.hosts[0]);
   });
