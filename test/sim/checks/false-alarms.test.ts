@@ -149,7 +149,7 @@ faults: [{ at: 1s, for: 6s, restore: { nodes: north/hub-a-1, salvage: true } }]`
 });
 
 describe('the check `refused-for-cause`', () => {
-  it('expects no call to a bridge that has timed out as a compute node, and then dropped the job', () => {
+  it('accepts a gateway that waits for its own compute role while its clock is set back', () => {
     const scenario = load(`
 seed: 1083187
 duration: 21s
@@ -164,7 +164,7 @@ clusters:
 users: [{ in: north, people: 1, rate: 30/min, demand: chat, until: 21s, asks: [{ model: town/small-v1 }] }]
 faults: [{ at: 20s, for: 12ms, clock: { nodes: north/hub-c-1, offset: -12370513us } }]`);
     const simulation = simulate(scenario);
-    expect(simulation.summary().requests.errors).to.have.property('NO_CAPABLE_NODE', 1);
+    expect(simulation.summary().requests.errors).to.deep.equal({});
     expect(simulation.verdict().verdict).to.equal('pass');
   });
 });
