@@ -105,7 +105,10 @@ describe('dashboard views @browser', function () {
       .flatMap(({ outcomes }) => Object.values(outcomes))
       .reduce((sum, count) => sum + count, 0);
     expect(ended).to.be.above(0);
-    await page.locator('.fault .band').first().click();
+    await page
+      .locator('.fault .band')
+      .first()
+      .click({ position: { x: 10, y: 7 } });
     await page.waitForSelector(`${at('reasons')} p:has-text("${label}")`);
     await page.waitForSelector(`${at('reasons')}:has-text("of ${ended} requests")`);
     expect(await page.textContent(at('reasons'))).to.include('cluster unreachable');
