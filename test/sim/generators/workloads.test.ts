@@ -70,9 +70,11 @@ describe('random generation of model, governance and billing events', () => {
 
   it('injects faults while bridges settle a month', () => {
     const scenario = pricedClusters();
-    const faults = SEEDS.flatMap((seed) => drawSettlementFaults(scenario, SCHEDULE, seed).faults);
-    expect(faults.length).to.be.above(SEEDS.length);
-    for (const { atUs } of faults)
-      expect((WALL_EPOCH_US + atUs) % scenario.parameters.billingMonthUs).to.be.within(4e6, 6e6);
+    const isAtSettlement = ({ atUs }: { atUs: number }): boolean =>
+      Math.abs(((WALL_EPOCH_US + atUs) % scenario.parameters.billingMonthUs) - 5e6) <= 1e6;
+    const schedules = SEEDS.map((seed) => drawSettlementFaults(scenario, SCHEDULE, seed).faults);
+    expect(schedules.flat().filter(isAtSettlement).length).to.be.above(SEEDS.length);
+    // Only the first fault of a schedule, a lasting one, may start at another time.
+    for (const faults of schedules) expect(faults.slice(1).every(isAtSettlement)).to.equal(true);
   });
 });

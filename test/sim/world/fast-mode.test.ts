@@ -45,7 +45,7 @@ describe('fast mode', function () {
   for (const node of ['a100-1', 'gateway-1'])
     it(`detects a frozen ${node} as quickly as the full simulation`, () => {
       for (const at of [140, 149]) {
-        const scenario = longStreams(`faults: [{ at: ${at}s, for: 25s, pause: fr/${node} }]`);
+        const scenario = longStreams(`faults: [{ at: ${at}s, for: 45s, pause: fr/${node} }]`);
         const [full, fast] = [false, true].map((isFast) =>
           runWorld(withFastMode(scenario, isFast)).users.requests.filter(({ code }) => code > OK),
         );
