@@ -64,7 +64,7 @@ describe("a study's headline", () => {
   });
 
   it('says if the effect reverses in another variant', () => {
-    const users = [group({ rate: '12/min' })];
+    const users = [group({ rate: '15/min' })];
     const scenarios = ['100%', '50%', '200%'].map((speed) => oneServer({ users }, { speed }));
     expect(compare(scenarios, ['p50']).headline).to.match(/rises .* with B .* reverses with C \(−0\.5/);
   });
