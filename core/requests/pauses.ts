@@ -13,6 +13,7 @@ import type { Envelope } from '../kernel/envelope.ts';
 import type { Peer } from '../kernel/peers.ts';
 import type { Now } from '../kernel/time.ts';
 import { INQUIRE, STALLED } from '../schema/kinds.ts';
+import { STAGE_FEDERATION } from '../schema/outcomes.ts';
 import type { Step } from './node.ts';
 import {
   awaitPeer,
@@ -74,6 +75,12 @@ export function resumeAttempt({ node, now }: Step, searcher: Searcher, search: S
   search.price = price;
   search.askedUs = 0;
   search.peerLostAtUs = peerLostAtUs;
+}
+
+/** Lets a compute node that timed out be asked as a bridge after all, because its refusal shows that it is alive. */
+export function forgiveTimeout(search: Search, { from, attempt }: Envelope): void {
+  if (search.paused?.attempt === attempt && search.paused.stage !== STAGE_FEDERATION)
+    search.crossed = search.crossed.filter((peer) => peer !== from);
 }
 
 /** Forgets a suspended attempt, because the current one has taken over. Its peer's next message then gets a CANCEL. */

@@ -8,7 +8,7 @@ import { abandonAttempt, abandonSender } from './cancellation.ts';
 import { endSearch } from './gateway.ts';
 import { onWorking } from './keep-alives.ts';
 import type { Step } from './node.ts';
-import { findSuspendedSearch, resumeAttempt } from './pauses.ts';
+import { findSuspendedSearch, forgiveTimeout, resumeAttempt } from './pauses.ts';
 import type { Search, Searcher } from './search-state.ts';
 import {
   findWaitingSearch,
@@ -77,6 +77,7 @@ function resumesAttempt(step: Step, searcher: Searcher, search: Search, { kind }
 }
 
 function outcomeOf(step: Step, searcher: Searcher, search: Search, envelope: SearchReply) {
+  if (envelope.kind === kinds.REFUSED) forgiveTimeout(search, envelope);
   if (envelope.attempt !== search.attempt && !resumesAttempt(step, searcher, search, envelope)) return null;
   switch (envelope.kind) {
     case kinds.FOUND:

@@ -196,6 +196,16 @@ describe('a request whose node pauses before the first token', () => {
     });
 });
 
+describe('R5.3-3: a request that its compute node has lost in a restart', () => {
+  it('goes abroad through the same node, if that is the only bridge', () => {
+    const nodes = PATH.with(1, france('bridge', ['bridge', 'compute'], ['b']));
+    const restart: ResolvedFault = { kind: 'crash', ...lasting(0.01), nodes: [NEAR_BRIDGE] };
+    const options = { isStreamed: false, nodes };
+    expect(run([], options).servedBy).to.equal(NEAR_BRIDGE);
+    expect(run([restart], options)).to.include({ outcome: 'OK', servedBy: COMPUTE });
+  });
+});
+
 describe('R5.3-5: a job whose caller is gone', () => {
   for (const node of [GATEWAY, NEAR_BRIDGE, FAR_BRIDGE]) {
     it(`ends within seconds after ${node} has crashed`, () =>
