@@ -18,6 +18,7 @@ import { LEFT } from '../membership/member.ts';
 import { knownContactsOf, queryUnknownSender } from '../membership/push-pull.ts';
 import { sessionWith } from '../peering/sessions.ts';
 import { trustCeilingOf } from '../trust/ruled-levels.ts';
+import { isRemoved } from '../trust/genesis.ts';
 import { isPermitted } from '../trust/permissions.ts';
 import { findTester } from '../membership/testers.ts';
 import type { Tester } from '../membership/membership-state.ts';
@@ -173,8 +174,9 @@ function rejectEnvelope(step: Step, envelope: Envelope, why: number): void {
   const certificate = isStranger ? null : certificateOf(node);
   const isOver = certificate !== null && isCertificateExpired(certificate, now);
   const isNew = isStranger && mayLackMembers(node, now);
+  const isOut = hasLeft(node) || isOver || isRemoved(node.config.genesis, node.self);
   // The caller is not at fault in these cases, so let it retry on another node.
-  const isElsewhere = isNew || (!isStranger && (hasLeft(node) || isOver));
+  const isElsewhere = isStranger ? isNew : isOut;
   const code = isElsewhere ? NOT_READY : NOT_ADMITTED;
   const outside = isOver ? because('admission-expired') : because('no-cluster');
   const unknown = isNew ? because('members-unknown') : because('members-only');

@@ -8,6 +8,7 @@ import { nameOf } from '../../../core/governance/documents/hashes.ts';
 import { admissionHash, admit } from '../../../core/trust/admission.ts';
 import { genesisHash } from '../../../core/trust/genesis.ts';
 import { ANSWER, NOTE_SETTING, type Noted } from '../../../core/schema/kinds.ts';
+import { NOT_READY } from '../../../core/schema/outcomes.ts';
 import { explain } from '../../../core/wording/reason.ts';
 import { outlivesBackup } from '../../../core/schema/disk-records.ts';
 import { SECOND_US } from '../../support/rig.ts';
@@ -177,6 +178,19 @@ describe('governance of a cluster', () => {
     rig.boot('n1');
     assembly.advance(5);
     expect(rig.node('n1').membership).to.equal(null);
+  });
+
+  it('R3-9: a removed gateway lets its users try another one', () => {
+    const assembly = new Assembly(1, [
+      { name: 'n2', cluster: 'home', region: 'eu/fr', types: ['gateway'], operators: 1 },
+    ]).found();
+    const { rig } = assembly;
+    const changes = [change('node', { subject: rig.peer('n1'), value: 0 })];
+    assembly.vote(1, assembly.propose(1, 'membership', changes), true);
+    assembly.advance(80);
+    rig.ask('ann', 'n1', 1);
+    assembly.advance(1);
+    expect(rig.outcomes('ann', 1)[0].body).to.include({ code: NOT_READY });
   });
 
   it('R8.2-3: a signed tariff takes effect only after a vote', () => {
