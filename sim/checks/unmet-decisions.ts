@@ -56,8 +56,10 @@ function missingInScope(world: World, scope: Scope, own: readonly Machine[]): st
   const ahead = own.find((one) => decisionsOf(one, scope)?.archive.chain.height === most);
   // If the founding validators have left the cluster, no node remains to spread the charter.
   const { tellers: validators } = scope.governance;
+  // A removed node may have missed its removal, but the members refuse it all the same.
   const isWithOutsider = (one: Machine): boolean =>
-    one.node.membership === null && decisionsOf(one, scope) !== null;
+    decisionsOf(one, scope) !== null &&
+    (one.node.membership === null || world.settlements.isRemoved(one, world.nowUs));
   const isGone =
     !own.some(({ spec }) => validators.includes(spec.name)) || world.machines.some(isWithOutsider);
   if (ahead === undefined && isGone) return [];

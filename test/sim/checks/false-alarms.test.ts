@@ -2,12 +2,14 @@ import { expect } from 'chai';
 import { SECOND_US } from '../../../core/kernel/time.ts';
 import { conditionsOf } from '../../../sim/checks/recovery-conditions.ts';
 import { pendingPolicies } from '../../../sim/checks/unmet-pods.ts';
+import { FIND_UNMET } from '../../../sim/checks/unmet.ts';
 import { writtenRulings } from '../../../sim/invariants/fault-model/written-rulings.ts';
 import { writtenBy } from '../../../sim/invariants/support/written-records.ts';
 import { runSeed } from '../../../sim/fuzz/fuzz.ts';
 import { loadScenario, loadScenarioText } from '../../../sim/run/load.ts';
 import { simulate } from '../../../sim/run/simulate.ts';
 import type { ResolvedScenario } from '../../../sim/scenario/resolved.ts';
+import type { Machine } from '../../../sim/world/machine.ts';
 import type { Watcher } from '../../../sim/world/watcher.ts';
 import { HOME } from '../support/pod-scenario.ts';
 
@@ -87,6 +89,58 @@ orders: [{ at: 40100ms, verify: { nodes: france/other, auditor: france/teller-1,
     const { world, checker } = simulate(scenario, { watchers: [watcher] });
     expect(world.machines.flatMap(writtenRulings).filter(({ audit }) => audit)).not.to.deep.equal([]);
     expect(checker.invariants.find(({ name }) => name === 'audits-honoured')!.breaches).to.deep.equal([]);
+  });
+});
+
+describe('checks in a cluster that has voted to remove a node', () => {
+  it('demand no pod service from a removed gateway', () => {
+    const simulation = simulate(
+      load(`
+duration: 46s
+clusters:
+  france:
+    region: eu/fr
+    operators: { count: 1 }
+    nodes:
+      host: { types: [index, pod-host], count: 2, trust: verified, podStorage: 20MB }
+      door: { types: [gateway], trust: verified }
+    governance: { ballot: 8s, timelock: 1s, proposals: [{ at: 12s, nodes: { france/door-1: false } }] }
+pods: [{ in: france, people: 1, rate: 20/min, home: eu/fr, size: 1kB, until: 45s }]`),
+    );
+    const { machines, settlements, nowUs } = simulation.world;
+    expect(settlements.isRemoved(machines[2], nowUs)).to.equal(true);
+    expect(simulation.checker.breaches()).to.deep.equal([]);
+  });
+
+  it('demand no charter of a council that only the removed bridge has received', () => {
+    const { world } = simulate(
+      load(`
+duration: 40s
+clusters:
+  north:
+    region: eu/fr
+    operators: { count: 1 }
+    nodes: { hub: { types: [gateway, index] }, bridge: { types: [gateway, bridge] } }
+    governance: { ballot: 3s, timelock: 1s, proposals: [{ at: 25s, nodes: { north/bridge-1: false } }] }
+  south:
+    region: eu/de
+    operators: { count: 1 }
+    nodes: { hub: { types: [gateway, index, bridge] } }
+    governance: { ballot: 3s, timelock: 1s }
+peerings: [{ between: [north, south] }]
+governance: { ballot: 3s, timelock: 1s, council: { seats: [north, south], reviewers: 1 } }
+faults: [{ at: 26s, cut: { isolate: north/bridge } }]`),
+    );
+    const [hub, bridge] = world.machines;
+    const council = world.scopes.find(({ name }) => name === 'council')!;
+    const forgetCouncil = ({ node }: Machine): boolean =>
+      node.features.governance!.scopes.delete(council.charter!.name);
+    const unmet = (): string[] => FIND_UNMET['decisions-made'](world, [hub, bridge]);
+    expect(bridge.node.membership, 'the bridge has missed its removal').not.to.equal(null);
+    expect(forgetCouncil(hub)).to.equal(true);
+    expect(unmet()).to.deep.equal([]);
+    expect(forgetCouncil(bridge)).to.equal(true);
+    expect(unmet()).to.deep.equal(['north/hub-1 has no charter of council']);
   });
 });
 

@@ -48,6 +48,7 @@ export function canReachHosts(world: World, gateway: Machine): boolean {
   );
   if (hosts.every((host) => knowsState(gateway, host))) return true;
   return (
+    !world.writtenDecisions.wasRemoved(gateway, world.nowUs) &&
     isSettled(world, gateway.cluster, world.nowUs, 'pods') &&
     congestedUntilUs(world, gateway.cluster) < world.nowUs - NEWS_US &&
     [gateway, ...hosts].every((one) => isInService(world, one) && viewOf(gateway, one.peer).doubt === null)
