@@ -4,7 +4,7 @@ import { codeOf } from '../../../core/wording/reason.ts';
 import type { UserRequest } from '../../people/users/user-request.ts';
 import type { World } from '../../world/world.ts';
 import type { Machine } from '../../world/machine.ts';
-import { ALWAYS } from '../fault-model/limits.ts';
+import { ALWAYS, PAUSE_US } from '../fault-model/limits.ts';
 import { DEAD, LEFT, ownPeerOf, hasClusterPolicy } from '../support/node-conditions.ts';
 import {
   deleteKeysBelow,
@@ -52,7 +52,7 @@ export class RejectionCauseCheck extends InternalCheck {
     'a node tries an eligible candidate before it rejects a request or sends it to another cluster, and keeps trying while attempts and candidates remain';
   readonly watches = {
     sent: [kinds.FIND, kinds.RUN, kinds.CROSS, kinds.ANSWER, kinds.REFUSED],
-    handled: [kinds.FOUND, kinds.CROSS, kinds.REFUSED, kinds.CANCEL],
+    handled: [kinds.FOUND, kinds.CROSS, kinds.REFUSED, kinds.CANCEL, kinds.WAITING],
     notes: [kinds.NOTE_DEAD],
   };
   /** Keyed by request and node. */
@@ -63,6 +63,8 @@ export class RejectionCauseCheck extends InternalCheck {
   private readonly remoteCallers = new Map<number, number>();
   /** When one node last declared another dead. It then stops calling that node for requests in progress. */
   private readonly deathsUs = new Map<number, number>();
+  /** When each node last received a caller's keep-alive. */
+  private readonly waitingUs = new Map<number, number>();
   /** The last event in which a request arrived in a loop. Such a request is always rejected. */
   private loopEvent = -1;
   /** The event in which a node last handled a CANCEL, which justifies giving up a request. */
@@ -112,11 +114,18 @@ export class RejectionCauseCheck extends InternalCheck {
         for (const { peer } of routing.found?.candidates ?? NONE)
           if (isGone(world, world.machines[from], peer)) routing.silent.add(peer);
     } else {
-      // A bridge also gives up a request whose caller is gone. `streams-survive` checks that it waits long enough.
-      const isAbandoned = codeOf(envelope.body.detail) === 'request-abandoned';
+      const isAbandoned =
+        codeOf(envelope.body.detail) === 'request-abandoned' && this.isCallerGone(world, from, to);
       if (this.cancelEvent !== world.events && !isAbandoned) this.check(world, request, envelope, routing);
       if (isLastWord) this.routings.delete(key);
     }
+  }
+
+  /** Returns true if a bridge's caller has lately been down, or silent for longer than a pause (R5.3-5). */
+  private isCallerGone({ machines, nowUs }: World, bridge: number, caller: number): boolean {
+    const { isUp, startCount, anchorUs } = machines[caller];
+    if (!isUp || (startCount > 1 && anchorUs > nowUs - PAUSE_US)) return true;
+    return (this.waitingUs.get(caller * machines.length + bridge) ?? 0) <= nowUs - PAUSE_US;
   }
 
   override onNoted({ machines, nowUs }: World, { from, body }: Envelope<typeof kinds.NOTED>): void {
@@ -124,6 +133,10 @@ export class RejectionCauseCheck extends InternalCheck {
   }
 
   override onHandled(world: World, envelope: Handled<RejectionCauseCheck>): void {
+    if (envelope.kind === kinds.WAITING) {
+      this.waitingUs.set(envelope.from * world.machines.length + envelope.to, world.nowUs);
+      return;
+    }
     const request = world.users.requestOf(envelope);
     if (request === null || envelope.to >= world.machines.length) return;
     const key = keyOf(world, request, envelope.to);
