@@ -441,7 +441,7 @@ describe('§6 Data sovereignty', () => {
     const { code, detail, retryAfterUs } = bodyOf<kinds.Refused>(ann.write(home, 'two', vector));
     expect(inEnglish([code, detail])).to.deep.equal([
       OVERLOADED,
-      'the pod host’s disk is full, so it allows only reads',
+      'the pod host’s disk is full, so it allows only reads; ask an operator to free disk space',
     ]);
     expect(retryAfterUs).to.be.above(10 * SECOND_US);
     expect(bodyOf<PodFound>(ann.read()).copy.versions.map(({ content }) => content.hash)).to.deep.equal([

@@ -1,10 +1,14 @@
 import type { Now } from '../../kernel/time.ts';
 import { mark } from '../../kernel/marks.ts';
 import { POD_UPLOADED, POD_WRITTEN } from '../../schema/kinds.ts';
+import { OVERLOADED } from '../../schema/outcomes.ts';
+import { because } from '../../wording/reason.ts';
+import { mayOffer } from '../access/exports.ts';
+import { podError, type PodError } from '../base/errors.ts';
 import type { Node, Step } from '../node.ts';
 import { LEFT } from '../../membership/member.ts';
 import { memberStateOf } from '../../membership/members.ts';
-import { pushEntry } from '../replication/replication.ts';
+import { pushEntry, sendOffer } from '../replication/replication.ts';
 import { hasDamagedChunk } from '../base/staging.ts';
 import { findUseError } from '../access/reads.ts';
 import { sendPodContents } from '../access/keys.ts';
@@ -13,11 +17,12 @@ import { notePending } from '../base/notes.ts';
 import {
   eligibleHosts,
   canBeSecondReplica,
+  isAlive,
   mayConfirm,
   receiptHoldersFor,
   type PlacementHost,
 } from '../base/placement.ts';
-import type { PodRead } from '../../schema/pod-records.ts';
+import type { PodCopy, PodRead } from '../../schema/pod-records.ts';
 import {
   currentVersionsOf,
   isSameRequest,
@@ -25,7 +30,7 @@ import {
   type Version,
 } from '../../schema/pod-version.ts';
 import { DELETING, READING, UPLOADING, WRITING, type Operation } from '../base/request-state.ts';
-import { CONTINUE_OPERATION, replicaRuleOf, type PodEntry, type PodHost } from '../base/state.ts';
+import { bytesOf, CONTINUE_OPERATION, replicaRuleOf, type PodEntry, type PodHost } from '../base/state.ts';
 import { end, addressOf, refuseOperation, awaitsCopy } from './operations.ts';
 import { spreadMetadata, missingOf, finishMetadata } from './confirmations.ts';
 import { assertWriteVector } from '../base/assertions.ts';
@@ -114,6 +119,32 @@ export function lacksSecondHost(
   return !secondPlaces(node, pods, entry, now, keyId).some(({ peer }) =>
     mayConfirm(node, entry, peer, entry.revision),
   );
+}
+
+/**
+ * Returns a refusal if a write needs a second replica, and the possible hosts were unable to store the pod as it is (R3-9).
+ * Storing the write would only leave its outcome unknown. A write that makes the pod smaller may fit, so it is tried.
+ *
+ * The hosts are offered the replica again, so the gateway's next attempt is refused only if they are still unable.
+ */
+export function probeSecondHosts(
+  step: Step,
+  pods: PodHost,
+  entry: PodEntry,
+  next: PodCopy,
+  keyId: number,
+): PodError | null {
+  const { node, now } = step;
+  const { required } = replicaRuleOf(entry)!;
+  if (required === null || bytesOf(next) < bytesOf(entry.wanted)) return null;
+  if (!lacksSecondHost(node, pods, entry, now, keyId)) return null;
+  const unable = secondPlaces(node, pods, entry, now, keyId).filter(({ peer }) => isAlive(node, peer));
+  for (const place of unable) {
+    entry.others.get(place.peer)!.declined = 0;
+    if (entry.copy !== null && mayOffer(node, pods, entry, now, place, 0))
+      sendOffer(step, pods, entry, place.peer);
+  }
+  return unable.length === 0 ? null : podError(OVERLOADED, because('no-second-host-able', required));
 }
 
 /** Serves a non-owner's read once two hosts have its receipt, or one if no other can store it (R6.2-4). */

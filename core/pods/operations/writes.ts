@@ -38,7 +38,7 @@ import { bytesOf, hasLegalHold, placementRuleOf, type PodEntry, type PodHost } f
 import type { Upload } from '../base/transfer-state.ts';
 import type { Node, Step } from '../node.ts';
 import { createOperation } from './operations.ts';
-import { continueWhenStored, lacksSecondHost } from './progress.ts';
+import { continueWhenStored, lacksSecondHost, probeSecondHosts } from './progress.ts';
 
 /** Half of the limit is left for merging concurrent versions. */
 const MAX_WRITTEN_CHUNKS = MAX_POD_CHUNKS / 2;
@@ -101,7 +101,8 @@ function addVersion(step: Step, pods: PodHost, entry: PodEntry, envelope: Envelo
     const next = withVersion(node, entry, version);
     const refusal =
       findRoomError(node, pods, now, entry, next, upload?.reservedBytes ?? 0) ??
-      findHistoryError(next, version);
+      findHistoryError(next, version) ??
+      probeSecondHosts(step, pods, entry, next, content.keyId);
     if (refusal !== null) return refuse(step, envelope, refusal);
     assertStorable(node, entry, now);
     assertNewWrite(entry, write, version);

@@ -29,7 +29,7 @@ export const PODS = {
   'plaintext-expected': 'send plaintext, because the gateway encrypts it',
   'decryption-key-missing': 'the key to decrypt the pod is missing',
   'decryption-failed': 'the host’s key does not decrypt the pod',
-  'pod-disk-full': 'the pod host’s disk is full, so it allows only reads',
+  'pod-disk-full': 'the pod host’s disk is full, so it allows only reads; ask an operator to free disk space',
   'pod-host-too-small': (bytes: number) =>
     `a pod may have ${bytes} bytes on this host, and no larger host has taken it`,
   'larger-host-timed-out': 'the pod hosts that respond have no room, and a larger one does not respond',
@@ -66,7 +66,8 @@ export const PODS = {
   'encryption-required': 'the policy requires encrypted content',
   'encryption-key-missing': 'this host lacks the encryption key',
   'plaintext-versions': 'the pod has plaintext versions; read and overwrite them',
-  'pod-storage-full': 'the pod host’s storage is full',
+  'pod-storage-full':
+    'the pod host has too little free space for this write; delete some pods, or ask an operator to raise podStorage.size',
   'owner-space-share':
     'your pods use their whole share of the pod host’s space; delete some, or ask an operator to add space',
   'owner-pod-share':
@@ -92,7 +93,8 @@ export const PODS = {
   'write-owner-only': 'only the owner can write a pod',
   'policy-outdated': 'the pod has a newer policy; write with that policy',
   'plaintext-under-hold': 'plaintext versions are under a legal hold, so the pod cannot be encrypted',
-  'pod-limit': 'the pod host has reached its pod limit',
+  'pod-limit':
+    'the pod host has reached its pod limit; delete some pods, or ask an operator to raise maxPods',
   'result-key-required':
     "the pod is encrypted, and the agent's plan has no resultKey to encrypt its results with",
   'one-replica-left': (cause: string) => `${cause}; only one replica remains`,
@@ -143,6 +145,8 @@ export const PODS = {
   'verified-hosts-leaving': 'all verified pod hosts in the required region are leaving',
   'no-second-host': (region: string) =>
     `the policy requires two replicas in ${region}, but only one host there is available`,
+  'no-second-host-able': (region: string) =>
+    `the policy requires two replicas in ${region}, but the other hosts there are full or their disks fail; ask an operator to add space`,
   'no-second-key-host': (region: string) =>
     `the policy requires two replicas in ${region}, but only one host there may hold the key`,
   'pod-size-limit': (bytes: number) => `a pod may have ${bytes} bytes here`,

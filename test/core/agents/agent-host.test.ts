@@ -268,7 +268,7 @@ describe('an agent host', () => {
     answerFull();
     rig.pump();
     expect(gateway.lines()).to.deep.equal([
-      'OVERLOADED: the pod host’s disk is full, so it allows only reads',
+      'OVERLOADED: the pod host’s disk is full, so it allows only reads; ask an operator to free disk space',
     ]);
     expect(gateway.inferring).to.deep.equal([]);
     rig.drops = isOwn;

@@ -190,6 +190,22 @@ describe('R3-9: a write that too few pod hosts can take', () => {
     expect(refusalOf(answer)).to.deep.equal([UNKNOWN_OUTCOME, 'second-host-unable']);
   });
 
+  for (const fault of ['has a full disk', 'offers little space'])
+    it(`is refused without effect once the required second host is known to be unable, as it ${fault}`, () => {
+      const { rig, ann, home, hosts } = start(2, IN_FRANCE);
+      FAULTS[fault](rig, [hosts[1]]);
+      ann.write(home, 'one', [], 11 * SECOND_US);
+      const answer = ann.write(home, 'two', [], 11 * SECOND_US);
+      expect(refusalOf(answer)).to.deep.equal([OVERLOADED, 'no-second-host-able']);
+      expect(download(ann)).to.deep.equal([['one']]);
+
+      // By now, repair has slowed down its offers to that host.
+      rig.advance(60 * SECOND_US);
+      rig.failsToStore = () => null;
+      setStorage(rig, hosts[1], MIB, MIB);
+      expect(written(ann.write(home, 'three', [], 2 * SECOND_US)).isFragile).to.equal(false);
+    });
+
   it('has an unknown outcome if a stalled disk may still store it', () => {
     const { rig, ann, home, hosts } = start(2);
     stallDisks(rig, [hosts[0]]);
