@@ -13,12 +13,14 @@ function block(ms: number): void {
 }
 
 describe('open requests', () => {
-  const open = new OpenRequests();
   const held: Response[] = [];
+  let open: OpenRequests;
   let server: Server;
   let url: string;
 
-  before(async () => {
+  // The lag is measured from construction, and must not include other tests, some of which replace the clock.
+  beforeEach(async () => {
+    open = new OpenRequests();
     const app = express();
     app.use(open.guard((response) => response.status(503).end()));
     app.use((_request, response) => void held.push(response));
@@ -27,9 +29,10 @@ describe('open requests', () => {
     url = `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
   });
 
-  after(() => {
+  afterEach(() => {
     open.close();
     server.close();
+    server.closeAllConnections();
   });
 
   const release = (): void => held.splice(0).forEach((response) => response.end());
