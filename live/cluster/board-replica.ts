@@ -115,8 +115,9 @@ export class BoardReplica {
     this.tick();
   }
 
-  /** Waits for the writes in progress, so that none outlives the node's lock on its folder. */
+  /** Stores the changes since the last tick, and waits for all writes, so that none outlives the node's lock on its folder. */
   async close(): Promise<void> {
+    if (this.isRunning && this.board.revision !== this.storedRevision) void this.store();
     clearInterval(this.timer);
     this.timer = undefined;
     await Promise.allSettled([this.changesStored, this.stored]);

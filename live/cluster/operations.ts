@@ -138,13 +138,19 @@ export async function apply(replica: BoardReplica, body: Fields, id: string): Pr
   return { documents, isAdmitted: board.grants.has(card.node), needed: board.authority.threshold };
 }
 
-/** For an applicant node: returns its certificate and the board, but only once the operators have signed. */
+/**
+ * For an applicant node: returns its certificate and the board, but only once the operators have signed. It then takes the
+ * node's present card. Unlike the application, that lists the node's models, which are thus known before they are offered.
+ */
 export function admission({ live, board, applicantBoots }: BoardReplica, body: Fields, id: string): object {
   const peer = live.ids.find(id);
   if (peer !== null && board.cards.has(peer)) applicantBoots.record(peer, body['bootNumber']);
   const certificate = validCertificateOf(board, peer);
-  if (certificate !== null)
+  if (certificate !== null) {
+    if (body['card'] !== undefined)
+      board.mergeCard(fromJson(cardShape, body['card'], live.ids.forStrangers, 'card'));
     return { certificate: jsonOf(certificateShape, certificate, live.ids), board: board.toJson() };
+  }
   if (
     board.members.some(({ grant }) => grant.subject === peer) ||
     board.applications.some(({ node }) => node === peer)

@@ -6,7 +6,7 @@ import type { Contact } from '../net/peer-tls.ts';
 import { callPeer, KeyRefused } from './peer-calls.ts';
 import type { BoardReplica } from './board-replica.ts';
 import { deliverRevocations } from './revocation-delivery.ts';
-import { boardShape, ClusterError, type RevocationList } from '../../core/board/shapes.ts';
+import { boardShape, cardShape, ClusterError, jsonOf, type RevocationList } from '../../core/board/shapes.ts';
 import { liveContactsOf, SyncPlan, type Round } from '../../core/board/sync-plan.ts';
 
 /** A member that has just started refuses the nodes that it does not know yet, but not for this long. */
@@ -122,7 +122,9 @@ export class Sync {
   private async fetchAdmission(contact: Contact): Promise<void> {
     const { replica } = this;
     const { board, live } = replica;
-    const answer = await callPeer(live.identity, contact, 'admission', { bootNumber: live.bootNumber });
+    const own = board.cards.get(live.driver.node.self);
+    const card = own === undefined ? undefined : jsonOf(cardShape, own, live.ids);
+    const answer = await callPeer(live.identity, contact, 'admission', { bootNumber: live.bootNumber, card });
     if (answer['certificate'] === undefined || !replica.isRunning) return;
     const contents = fromJson(boardShape, answer['board'], live.ids, 'board');
     if (board.mergeFromSponsor(contents, live.ids.peerOf(contact.id)) && !replica.isMember)

@@ -19,10 +19,8 @@ describe('a peered cluster whose compute node is down', function () {
     const gpu = await hosts.init('gpu', 'compute', '--model', ...models);
     const town = await hosts.form('town', [door]);
     const lab = await hosts.form('lab', [bridge, gpu]);
-    await eventually('the models', async () =>
-      (await must('model', 'list', '--key', lab.keys[0], ...bridge.gateway)).out.includes('lab/embed'),
-    );
-    await gpu.stop();
+    // The node has had no time to exchange boards as a member, and the bridge none to store its board periodically.
+    await gpu.stop('SIGKILL');
     // A bridge that has just started offers nothing until an index node lists a provider.
     await bridge.stop();
     await bridge.start().until(true);
