@@ -1,20 +1,32 @@
-/** JSON-lines logs that never block the event loop, and never crash the process if they cannot be written. */
-import { fstatSync, openSync, write } from 'node:fs';
-import { setTimeout as sleep } from 'node:timers/promises';
+/**
+ * JSON-lines logs that never block the event loop, and never crash the process if they cannot be written. A line does not
+ * wait for the event loop either, so a process that hangs or is killed has logged what it did last.
+ */
+import { fstatSync, openSync } from 'node:fs';
+import { Worker } from 'node:worker_threads';
 import pino, { type Logger } from 'pino';
+import type { LogLine } from './log-worker.ts';
+import { findProgram } from './programs.ts';
 
 /** Lines wait in memory up to this size while the reader or the disk does not take them. Further lines are dropped. */
 const MAX_WAITING_BYTES = 1 << 20;
 /** The longest wait for ordinary lines in `flushLog`. */
 const FLUSH_MS = 1_000;
-const RETRY_MS = 20;
+const POLL_MS = 20;
 const STDOUT = 1;
 /** JSON escapes the quotes in strings, so only `logOrder` can put this into a line. */
 const ORDER_FIELD = '"order":true';
 
-/** Starts a write, and reports how many bytes it took. */
-type Write = (bytes: Buffer, done: (error: NodeJS.ErrnoException | null, count: number) => void) => void;
+/** Writes lines in order, without blocking. */
+interface Output {
+  write(line: string): void;
+  /** Writes the waiting bytes again, if their last write has failed. */
+  retry(): void;
+  countWaitingBytes(): number;
+  hasFailed(): boolean;
+}
 
+let logThread: Worker | undefined;
 let droppedLines = 0;
 
 /** Returns the number of lines that the logs of this process have dropped. */
@@ -23,14 +35,14 @@ export function countDroppedLines(): number {
 }
 
 export function openLog(path: string, base?: Readonly<Record<string, unknown>>): Logger {
-  return pino(base === undefined ? {} : { base }, new LineBuffer(writerOf(openSync(path, 'a'))));
+  return pino(base === undefined ? {} : { base }, new LineBuffer(outputOf(openSync(path, 'a'))));
 }
 
 /** Opens a log on stdout, with level names and ISO times so that people can read it too. */
 export function openStdoutLog(): Logger {
   const formatters = { level: (level: string) => ({ level }) };
   const options = { base: null, timestamp: pino.stdTimeFunctions.isoTime, formatters };
-  return pino(options, new LineBuffer(isStdoutAsynchronous() ? writeToStdout : writerOf(STDOUT)));
+  return pino(options, new LineBuffer(isStdoutAsynchronous() ? STDOUT_PIPE : outputOf(STDOUT)));
 }
 
 /** Logs an operator's order. Neither the log level nor a full buffer drops this line. */
@@ -43,71 +55,73 @@ export function flushLog(log: Logger): Promise<void> {
   return new Promise((resolve) => log.flush(() => resolve()));
 }
 
-/** A pino destination with one write in progress at a time. */
+/** A pino destination that limits the memory for waiting lines. */
 class LineBuffer {
-  private readonly startWrite: Write;
-  /** The bytes that have not been written yet, starting with those of the write in progress. */
-  private readonly waiting: Buffer[] = [];
+  private readonly output: Output;
   private acceptedBytes = 0;
-  private writtenBytes = 0;
   /** The value of `acceptedBytes` after the latest order. */
   private orderEndBytes = 0;
-  private isWriting = false;
 
-  constructor(startWrite: Write) {
-    this.startWrite = startWrite;
+  constructor(output: Output) {
+    this.output = output;
   }
 
   write(line: string): void {
-    const bytes = Buffer.from(line);
+    const bytes = Buffer.byteLength(line);
     const isOrder = line.includes(ORDER_FIELD);
-    if (isOrder || this.acceptedBytes - this.writtenBytes + bytes.length <= MAX_WAITING_BYTES) {
-      this.waiting.push(bytes);
-      this.acceptedBytes += bytes.length;
-      if (isOrder) this.orderEndBytes = this.acceptedBytes;
-    } else droppedLines++;
-    void this.writeWaiting();
+    if (!isOrder && this.output.countWaitingBytes() + bytes > MAX_WAITING_BYTES) {
+      droppedLines++;
+      this.output.retry();
+      return;
+    }
+    this.acceptedBytes += bytes;
+    if (isOrder) this.orderEndBytes = this.acceptedBytes;
+    this.output.write(line);
   }
 
   flush(done: () => void): void {
+    const { output } = this;
     const endMs = performance.now() + FLUSH_MS;
     const check = (): void => {
-      const isWorthWaiting = performance.now() < endMs || this.writtenBytes < this.orderEndBytes;
-      if (this.isWriting && isWorthWaiting) setTimeout(check, RETRY_MS);
+      const waitingBytes = output.countWaitingBytes();
+      const isOrderWaiting = this.acceptedBytes - waitingBytes < this.orderEndBytes;
+      const isWorthWaiting = performance.now() < endMs || isOrderWaiting;
+      if (waitingBytes > 0 && !output.hasFailed() && isWorthWaiting) setTimeout(check, POLL_MS);
       else done();
     };
-    void this.writeWaiting();
+    output.retry();
     check();
   }
-
-  /** After an error, such as a full disk, the bytes wait for the attempt that the next line starts. */
-  private async writeWaiting(): Promise<void> {
-    if (this.isWriting) return;
-    this.isWriting = true;
-    while (this.waiting.length > 0) {
-      if (this.waiting.length > 1) this.waiting.push(Buffer.concat(this.waiting.splice(0)));
-      const bytes = this.waiting[0]!;
-      const result = await new Promise<number | NodeJS.ErrnoException>((resolve) =>
-        this.startWrite(bytes, (error, count) => resolve(error ?? count)),
-      );
-      if (typeof result === 'number') {
-        this.writtenBytes += result;
-        if (result < bytes.length) this.waiting[0] = bytes.subarray(result);
-        else this.waiting.shift();
-      } else if (result.code === 'EAGAIN') await sleep(RETRY_MS, undefined, { ref: false });
-      else break;
-    }
-    this.isWriting = false;
-  }
 }
 
-/** Writes in Node's thread pool. The process cannot exit while such a write is blocked. */
-function writerOf(file: number): Write {
-  return (bytes, done) => write(file, bytes, done);
-}
+/** Node writes to a pipe at once if it has room, and otherwise queues the bytes. */
+const STDOUT_PIPE: Output = {
+  write: (line) => void process.stdout.write(Buffer.from(line)),
+  retry: () => undefined,
+  countWaitingBytes: () => process.stdout.writableLength,
+  hasFailed: () => process.stdout.errored !== null,
+};
 
-const writeToStdout: Write = (bytes, done) =>
-  void process.stdout.write(bytes, (error) => done(error ?? null, bytes.length));
+/** Writes in the log thread, which all logs of the process share. The process cannot exit while a write is blocked. */
+function outputOf(file: number): Output {
+  // The thread runs the build, which needs none of the loaders that this process may have been started with.
+  const thread = (logThread ??= new Worker(findProgram('base/log-worker'), { name: 'log', execArgv: [] }));
+  thread.unref();
+  const waitingBytes = new Int32Array(new SharedArrayBuffer(4));
+  const hasFailed = new Int32Array(new SharedArrayBuffer(4));
+  const write = (text: string): void => {
+    Atomics.add(waitingBytes, 0, Buffer.byteLength(text));
+    thread.postMessage({ file, text, waitingBytes, hasFailed } satisfies LogLine);
+  };
+  return {
+    write,
+    retry: () => {
+      if (Atomics.exchange(hasFailed, 0, 0) === 1) write('');
+    },
+    countWaitingBytes: () => Atomics.load(waitingBytes, 0),
+    hasFailed: () => Atomics.load(hasFailed, 0) === 1,
+  };
+}
 
 /** `process.stdout` blocks on terminals and files, and on Windows also on pipes. */
 function isStdoutAsynchronous(): boolean {

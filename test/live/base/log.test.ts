@@ -1,10 +1,13 @@
-/** The log of a process whose reader has stopped reading. */
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
+import { closeSync, mkdtempSync, openSync, readFileSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { text } from 'node:stream/consumers';
 import { expect } from 'chai';
 import { ROOT } from '../../support/repository.ts';
+import { eventually } from '../hosts.ts';
 
 const LINES = 5_000;
 
@@ -46,4 +49,38 @@ describe('a log that nobody reads', function () {
     expect(Number(dropped)).to.be.above(0);
     expect(entries.map(({ i }) => i)).to.deep.equal([...Array(LINES - Number(dropped)).keys()]);
   });
+});
+
+/** Logs 100 lines, and never returns to the event loop. */
+const HANGING_PROGRAM = `
+  import { openStdoutLog } from './live/base/log.ts';
+  const log = openStdoutLog();
+  for (let i = 0; i < 100; i++) log.info({ i });
+  Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0);
+`;
+
+describe('the log of a process that hangs', () => {
+  const options = ['--import', 'tsx/esm', '--input-type=module', '-e', HANGING_PROGRAM];
+  let folder: string;
+  beforeEach(() => void (folder = mkdtempSync(join(tmpdir(), 'log-'))));
+  afterEach(() => rmSync(folder, { recursive: true }));
+
+  for (const target of ['pipe', 'file'])
+    it(`has all its lines in a ${target}, so that killing the process loses none`, async () => {
+      const path = join(folder, 'node.log');
+      const file = openSync(path, 'a');
+      const stdout = target === 'pipe' ? 'pipe' : file;
+      const child = spawn(process.execPath, options, { cwd: ROOT, stdio: ['ignore', stdout, 'inherit'] });
+      let piped = '';
+      child.stdout?.on('data', (data: Buffer) => (piped += data.toString()));
+      try {
+        await eventually('the lines', () => {
+          const logged = target === 'pipe' ? piped : readFileSync(path, 'utf8');
+          expect(logged.match(/"i":\d+/g)?.length).to.equal(100);
+        });
+      } finally {
+        child.kill('SIGKILL');
+        closeSync(file);
+      }
+    });
 });
