@@ -25,6 +25,7 @@ import {
   REJECTED_REGION,
   REJECTED_UNEXPORTED,
   REJECTED_UNPEERED,
+  REJECTED_UNREACHABLE,
   TRUST_TOO_LOW,
   type RejectionReason,
 } from '../schema/outcomes.ts';
@@ -36,6 +37,7 @@ import {
   cacheOutcome,
   type CachedOutcome,
 } from '../base/duplicate-cache.ts';
+import { isStartingFor } from './bridge-start.ts';
 import { abandonSearch } from './cancellation.ts';
 import { errorOfRejections } from './decide.ts';
 import { closeSearch, isOfOneCluster, onSearchDue, openSearch } from './search.ts';
@@ -97,6 +99,9 @@ export function onCross(step: Step, bridge: Bridge, envelope: Envelope<typeof CR
   const isFromOutside = path.length > 0 || sessionWith(bridge.sessions, envelope.from) !== null;
   const refused =
     (want.pods.length > 0 ? refusalFor(node, REJECTED_PODS, because('pod-data-at-border')) : null) ??
+    (isStartingFor(node, bridge, envelope.from, isFromOutside, want.model)
+      ? refusalFor(node, REJECTED_UNREACHABLE, because('bridge-starting'))
+      : null) ??
     (isFromOutside ? findBorderError(node, bridge, now, envelope.from, want, path) : null) ??
     findTrustError(node, now, want);
   if (refused !== null) {

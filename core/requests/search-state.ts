@@ -25,8 +25,9 @@ import { createHistory, historyShape } from './history.ts';
 import { STAGES } from '../schema/outcomes.ts';
 import { createIndexCache, indexCacheShape } from './index-cache.ts';
 import { priorityShape } from '../schema/priority.ts';
-import { crossingPriceShape } from '../schema/request-bodies.ts';
+import { crossingPriceShape, MAX_DETAIL } from '../schema/request-bodies.ts';
 import { pauseLimitUs, requestSpecShape } from '../schema/request-spec.ts';
+import { reasonShape } from '../wording/reason-shape.ts';
 
 /** The scope of a search. A gateway's covers all stages, and a bridge's goes either out of its cluster or into it. */
 export const SCOPE_ALL = 0;
@@ -112,6 +113,8 @@ export const searchShape = record({
   foundUs: integer,
   bridges: shared(list(peer, kinds.MAX_BRIDGES)),
   rejected: list(kinds.rejectedCandidateShape, kinds.MAX_REJECTED),
+  /** Why the last node that could not serve the request has refused it, or ''. */
+  failure: reasonShape(MAX_DETAIL),
   priority: optional(priorityShape),
   /** At a bridge, the price that the two clusters will record for the answer (R2-9). Null if it is free. */
   price: optional(shared(crossingPriceShape)),

@@ -46,6 +46,7 @@ import {
   prolongWait,
   releasePeer,
   SCOPE_ALL,
+  SCOPE_INWARD,
   SCOPE_OUTWARD,
   reject,
   type Search,
@@ -57,6 +58,7 @@ import { advance, isPastDeadline, estimateRetryUs } from './stages.ts';
 import { slotsFor, type Priority } from '../schema/priority.ts';
 import { pauseLimitUs, STREAM_STALL_US, type RequestSpec } from '../schema/request-spec.ts';
 import { abandonAttempt, cancelled } from './cancellation.ts';
+import { detailOf, recordFailure, redactForExport } from './failures.ts';
 import { onWorking } from './keep-alives.ts';
 import {
   dropSuspended,
@@ -69,9 +71,17 @@ import {
 } from './pauses.ts';
 import { MODEL_RESTARTED, brokenStream, expiredStream, takePiece } from './streams.ts';
 import { boundGeneratedTokens, boundPromptTokens } from './token-bounds.ts';
-import { because, codeOf, type Reason } from '../wording/reason.ts';
+import { because, codeOf, type Reason, type ReasonCode } from '../wording/reason.ts';
 import { check } from '../kernel/check.ts';
 import { assertBreaker, assertFailure } from './assertions.ts';
+
+/** Such a node refuses every request, which would use up the retry budget although nothing has failed. */
+const UNREADY_REASONS: (ReasonCode | null)[] = [
+  'leaving',
+  'shutting-down',
+  'disk-stalled',
+  'bridge-starting',
+];
 
 /** Opens a search. Returns its outcome if it ends immediately, or null while it continues. */
 export function openSearch(
@@ -141,6 +151,7 @@ export function openSearch(
     foundUs: now.monoUs,
     bridges: [],
     rejected: [],
+    failure: '',
     priority,
     price: offer?.price ?? null,
     held: null,
@@ -280,7 +291,8 @@ export function onRefused(
   envelope: Envelope<typeof kinds.REFUSED>,
 ): Outcome | null {
   const { node, now } = step;
-  const { code, rejected, detail, retryAfterUs } = envelope.body;
+  const { code, rejected, retryAfterUs } = envelope.body;
+  const detail = search.scope === SCOPE_INWARD ? redactForExport(envelope.body.detail) : envelope.body.detail;
   const isFinding = search.isFinding;
   if (!isFinding) noteRefusal(step, searcher, search, code);
   releasePeer(searcher, search);
@@ -315,8 +327,8 @@ export function onRefused(
   const isOfUpstream =
     code === NO_ELIGIBLE_NODE && rejected.some(({ reason }) => reason === REJECTED_UPSTREAM);
   search.isRedirected = code === OVERLOADED || isOfUpstream;
-  // A draining or stalled node refuses every request, which would use up the retry budget although nothing has failed.
-  if (['leaving', 'shutting-down', 'disk-stalled'].includes(codeOf(detail) ?? '')) search.isRedirected = true;
+  if (UNREADY_REASONS.includes(codeOf(detail))) search.isRedirected = true;
+  recordFailure(search, code, detail);
   const own = {
     peer: envelope.from,
     cluster: clusterOf(node, envelope.from),
@@ -332,7 +344,8 @@ export function onRefused(
       if (fallBack(step, searcher, search)) return null;
       const isOfRejections = [NO_CAPABLE_NODE, NO_ELIGIBLE_NODE, OVERLOADED, TRUST_TOO_LOW].includes(code);
       const named = isOfRejections ? errorOfRejections(search.rejected) : code;
-      return refusal(named, detail, search.rejected, named === OVERLOADED ? estimateRetryUs(search) : 0);
+      const retryUs = named === OVERLOADED ? estimateRetryUs(search) : 0;
+      return refusal(named, detailOf(search, named, detail), search.rejected, retryUs);
     }
   } else {
     reject(search, [own]);

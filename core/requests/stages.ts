@@ -57,6 +57,7 @@ import {
   type Search,
   type Searcher,
 } from './search-state.ts';
+import { detailOf } from './failures.ts';
 import { fallBack } from './pauses.ts';
 import { hasPlace, isAtLimit } from './peering-limit.ts';
 import type { RoutingPure } from './router.ts';
@@ -106,7 +107,8 @@ export function advance(step: Step, searcher: Searcher, search: Search): Outcome
     ? because('no-reachable-node', search.want.model)
     : describeBorderRefusal(search.rejected);
   const code = errorOfRejections(search.rejected);
-  return refusal(code, detail, search.rejected, code === OVERLOADED ? estimateRetryUs(search) : 0);
+  const retryUs = code === OVERLOADED ? estimateRetryUs(search) : 0;
+  return refusal(code, detailOf(search, code, detail), search.rejected, retryUs);
 }
 
 /**

@@ -18,7 +18,7 @@ import {
   type TextDelta,
   type TextDetails,
 } from '../inference/task.ts';
-import { UpstreamBusy } from '../upstream/errors.ts';
+import { UpstreamBusy, UpstreamError } from '../upstream/errors.ts';
 import { MAX_CONTENT_BYTES, type Contents } from './contents.ts';
 import type { Respond } from './device.ts';
 import {
@@ -217,7 +217,10 @@ const INVALID_REASONS = {
 function failureOfError(provider: string, error: unknown): Inferred {
   if (error instanceof MalformedPayload)
     return failure(provider, because('invalid-value', shortenError(error)), FAILURE_INVALID);
-  if (error instanceof UpstreamBusy) return failure(provider, error.message, FAILURE_BUSY);
+  if (error instanceof UpstreamError) {
+    const kind = error instanceof UpstreamBusy ? FAILURE_BUSY : null;
+    return failure(provider, because('upstream-failed', shortenError(error)), kind);
+  }
   if (!(error instanceof InvalidRequest)) return failure(provider, shortenError(error), null);
   if (error.code === 'over_budget') return failure(provider, because('over-budget'), FAILURE_OVER_BUDGET);
   return failure(provider, because(INVALID_REASONS[error.code], shortenError(error)), FAILURE_INVALID);

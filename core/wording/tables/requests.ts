@@ -67,6 +67,8 @@ export const REQUESTS = {
   'stream-stalled': 'no piece arrived for a minute',
   'over-budget': 'the prompt does not fit the remaining token budget',
   starting: 'the node is still starting',
+  'bridge-starting': 'the bridge has just started, and is still connecting to its partners',
+  'node-refused': (cause: string) => `a node refused the request: ${cause}`,
   'index-warming-up': 'the index node is still warming up',
   'refused-abroad': (cause: string) => `another cluster refused the request: ${cause}`,
   'stream-broke': (cause: string) => `the stream broke: ${cause}`,
@@ -74,10 +76,12 @@ export const REQUESTS = {
     'the nodes with this model are below the minimum trust level of the request; lower it, or ask an operator to promote one',
   'no-node-in-regions': (regions: string) =>
     `no node in the allowed regions can serve the request: ${regions}`,
-  // Accelerators. The first three carry the message of a model's backend.
+  // Accelerators. The first four carry the message of a model's backend.
   'context-length-exceeded': (message: string) => message,
   'unsupported-parameter': (message: string) => message,
   'invalid-value': (message: string) => message,
+  'upstream-failed': (message: string) => message,
+  'model-failed': 'the model failed',
   'prompt-too-long': 'the prompt is longer than the context of the model',
   'no-output': 'the model produced no output',
   'device-lost': 'device lost',

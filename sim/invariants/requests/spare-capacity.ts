@@ -18,8 +18,8 @@ import { countedSinceUs, timerUs } from '../fault-model/clock-jumps.ts';
 
 /** Wire codes of candidates that timed out, were unreachable or were ejected by a circuit breaker. */
 const FAILED_CANDIDATES = [7, 9, 12];
-/** The reasons that `rates-kept` and `debtors-warned` check, and a failure of the device. */
-const CHECKED_ELSEWHERE = ['peer-rate-limit', 'unpaid-bills', 'accelerator-error'];
+/** The reasons that `rates-kept` and `debtors-warned` check. */
+const CHECKED_ELSEWHERE = ['peer-rate-limit', 'unpaid-bills'];
 /** The reasons that rest on the node's own observations alone, so that no fault makes them untrue. */
 const ALWAYS_TRUE = ['load-shed', 'queue-too-slow'];
 const SERVICE_CHANGES = [...AUTHORITY_CHANGES, 'export', 'peering', 'model', 'release', 'audits'] as const;
@@ -179,6 +179,9 @@ export class SpareCapacityCheck extends Guarantee {
             (2 * open + 1) * bridges > (maxInFlight || Infinity),
         );
       }
+      case 'accelerator-error':
+        // A router passes this on, but it excuses only the node whose device has failed.
+        return call.kind === RUN || null;
       default:
         return CHECKED_ELSEWHERE.includes(reason) || null;
     }
