@@ -2,12 +2,14 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Request } from 'express';
 import type { Peer } from '../../../core/kernel/peers.ts';
+import type { Refused } from '../../../core/schema/kinds.ts';
 import {
   CLUSTER_UNREACHABLE,
   NO_CAPABLE_NODE,
   NOT_READY,
   OVERLOADED,
 } from '../../../core/schema/outcomes.ts';
+import { codeOf } from '../../../core/wording/reason.ts';
 import { MAX_CONTENT_BYTES } from '../../devices/contents.ts';
 import { ANSWER_HEADER_BYTES, MAX_VECTOR_BYTES } from '../../devices/payloads.ts';
 import type { EmbedTask, Output, Task } from '../../inference/task.ts';
@@ -27,10 +29,12 @@ const STOPPING = new ApiError(503, 'not_ready', 'The gateway is shutting down. R
   retryAfterMs: 1_000,
 });
 
-/** A later part is retried after these refusals. A node that has just been paused needs a few seconds to be found again. */
+/** A later part is retried after these refusals, because its node may be paused or restarting. */
 const PASSING_REFUSALS = [NO_CAPABLE_NODE, NOT_READY, OVERLOADED, CLUSTER_UNREACHABLE];
 const RETRY_MS = 2_000;
-const RETRIES = 5;
+/** The retries of one part last for a minute. A model that fails on the part gets fewer, because it does the work each time. */
+const RETRIES = 30;
+const MODEL_RETRIES = 5;
 
 export interface Served {
   readonly ending: RequestOutcome;
@@ -89,8 +93,7 @@ export class EmbeddingBatches {
     for (;;) {
       await reserve(request, bodyBytes + task.inputs.length * vectorBytes, batch.leftMs());
       const inputs = task.inputs.slice(vectors.length, vectors.length + count);
-      const retries = vectors.length === 0 ? 0 : RETRIES;
-      const { ending, output } = await askPart(batch, { ...task, inputs }, bill, retries);
+      const { ending, output } = await askPart(batch, { ...task, inputs }, bill, vectors.length === 0);
       if (ending.answer === null || output?.kind !== 'embeddings') return { ending, output: null };
       vectors.push(...output.vectors);
       contextTokens += ending.answer.contextTokens;
@@ -110,14 +113,20 @@ async function askPart(
   batch: BatchRequest,
   part: Task,
   bill: BatchBill | undefined,
-  retries: number,
+  isFirst: boolean,
 ): Promise<Served> {
-  const served = await batch.ask(part, bill?.originBoot);
-  const { refused } = served.ending;
-  const mayPass = refused !== null && PASSING_REFUSALS.includes(refused.code);
-  if (!mayPass || retries === 0 || batch.leftMs() < 2 * RETRY_MS) return served;
-  await sleep(RETRY_MS);
-  return batch.request.res!.closed ? served : askPart(batch, part, bill, retries - 1);
+  for (let retries = 0; ; retries++) {
+    const served = await batch.ask(part, bill?.originBoot);
+    const { refused } = served.ending;
+    if (isFirst || retries >= retriesAfter(refused) || batch.leftMs() < 2 * RETRY_MS) return served;
+    await sleep(RETRY_MS);
+    if (batch.request.res!.closed) return served;
+  }
+}
+
+function retriesAfter(refused: Refused | null): number {
+  if (refused === null || !PASSING_REFUSALS.includes(refused.code)) return 0;
+  return codeOf(refused.detail) === 'accelerator-error' ? MODEL_RETRIES : RETRIES;
 }
 
 function textsPerPart(vectorBytes: number): number {

@@ -31,6 +31,8 @@ export interface Member {
 /** Call `close` even if `form` fails. */
 export class BilledCluster {
   gateway!: Host;
+  /** The node that runs the models. */
+  worker!: Host;
   upstream!: ScriptedServer;
   private readonly hosts = new Hosts();
   private operator: string[] = [];
@@ -41,12 +43,13 @@ export class BilledCluster {
     this.upstream = await ScriptedServer.start();
     this.gateway = await this.hosts.init('front', hasWorker ? 'gateway,index' : 'gateway,index,compute');
     const nodes = [this.gateway, ...(hasWorker ? [await this.hosts.init('worker', 'compute')] : [])];
+    this.worker = nodes.at(-1)!;
     const { url } = this.upstream;
     const upstreams = [
       { model: CHAT, url },
       { model: EMBED, url, type: 'embedding' },
     ];
-    appendFileSync(join(nodes.at(-1)!.folder, 'node.yaml'), `\nupstreams: ${JSON.stringify(upstreams)}\n`);
+    appendFileSync(join(this.worker.folder, 'node.yaml'), `\nupstreams: ${JSON.stringify(upstreams)}\n`);
     const { keys } = await this.hosts.form('town', nodes);
     this.gateway.trust();
     this.operator = [...this.gateway.gateway, '--key', keys[0]!];

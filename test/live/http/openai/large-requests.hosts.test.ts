@@ -1,4 +1,5 @@
 import { randomBytes } from 'node:crypto';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { expect } from 'chai';
 import { eventually } from '../../hosts.ts';
 import { BilledCluster, CHAT, EMBED, type Member } from '../../support/billed-cluster.ts';
@@ -93,6 +94,32 @@ describe('large requests to a gateway whose model runs on another node', functio
       ({ body }) => body['messages'][0].content[0].image_url.url,
     );
     expect(urls.every((url) => received.includes(url))).to.equal(true);
+  });
+
+  it("the log gives an upstream server's status, but not its text", async () => {
+    cluster.upstream.script = reply(500, { error: { message: 'private words' } });
+    const { status, text } = await send([1]);
+    expect(status).to.equal(503);
+    const logged =
+      /"reason":"accelerator-error","detail":"[^"]*upstream server returned HTTP 500[^"]*worker: /;
+    await eventually('the log line', () => logged.test(cluster.gateway.log));
+    expect(text + cluster.gateway.log).not.to.include('private words');
+  });
+
+  it('a batch continues after a slow restart of the only compute node', async () => {
+    const { upstream, worker } = cluster;
+    let restarted: Promise<unknown> | undefined;
+    upstream.script = (...args) => {
+      restarted ??= worker
+        .stop()
+        .then(() => sleep(12_000))
+        .then(() => worker.start());
+      setTimeout(() => embed(...args), 500);
+    };
+    const { status } = await send(numbers(400));
+    await restarted;
+    expect(status).to.equal(200);
+    await expectBilled(400);
   });
 
   it('a clean stop of the gateway lets a batch finish its later parts', async () => {
