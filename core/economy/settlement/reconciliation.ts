@@ -20,6 +20,7 @@ import {
 } from './state.ts';
 import {
   adoptStatement,
+  beats,
   matchesItems,
   lastStatementHash,
   nameOfStatement,
@@ -189,9 +190,9 @@ export function onStatement(
   const count = statements.length;
   const { number, signatures } = statement;
   const name = nameOfStatement(step, statement);
-  const lastName = lastStatementHash(step, held);
-  const isBehind =
-    number < count || (number === count && count > 0 && (signatures.length < 2 || name > lastName));
+  const last = statements.at(-1);
+  const isRival = last !== undefined && number === count;
+  const isBehind = number < count || (isRival && (signatures.length < 2 || beats(step, last, statement)));
   if (isBehind) sendStatus(step, held, from);
   // A read for an offer of its own must not keep this bridge from a statement that others have signed.
   else if ((reading !== null && (reading.number > 0 || signatures.length < 2)) || name === refused) return;
@@ -199,7 +200,7 @@ export function onStatement(
     if (number === count + 1 && signatures.length < 2 && !mayCountersign(step, held, statement, from)) return;
     const lastNumber = isSignedByBoth(step, held, statement, from) ? number : 0;
     read(step, held, from, { number: count + 1, lastNumber });
-  } else if (name < lastName) read(step, held, from, { number: count });
+  } else if (isRival && beats(step, statement, last)) read(step, held, from, { number: count });
 }
 
 /** Countersigns an offer or adopts a signed statement, once all its items have been read. */
@@ -224,7 +225,8 @@ function verifyStatement(
   const isReported =
     matchesItems(step, statement, pages) || (pages.length === 0 && number <= lastNumber - CLAIM_STATEMENTS);
   if (!isReported || !isSignedByBoth(step, held, statement, from)) return;
-  if (number === held.statements.length && name < lastStatementHash(step, held)) rollBackLast(step, held);
+  const last = held.statements.at(-1);
+  if (number === last?.number && beats(step, statement, last)) rollBackLast(step, held);
   if (extendsChain(step, held, statement)) adoptStatement(step, held, statement, pages);
   else if (number === held.statements.length + 1 && number > 1) {
     // The new statement does not extend this bridge's last one, so roll that one back and fetch its replacement.

@@ -21,11 +21,20 @@ import { because } from '../../wording/reason.ts';
 
 /**
  * An account's statements form a hash chain. Bridges that are cut off from each other, or have lost their disks, may sign
- * rival statements. The longer chain wins, and then the lower hash. The items of a losing statement become entries again.
+ * rival statements. The longer chain wins, and `beats` breaks a tie. The items of a losing statement become entries again.
  */
 
 export function nameOfStatement({ node }: SettlementStep, statement: Statement): string {
   return nameOf(node.pure, 'statement', statement);
+}
+
+/**
+ * Returns true if a statement wins against a rival with the same number. The later period wins, and then the lower hash.
+ * A cluster refuses its former bridge's statement once it has a later one, so the partner must prefer the later one too.
+ */
+export function beats(step: SettlementStep, statement: Statement, rival: Statement): boolean {
+  if (statement.wallUs !== rival.wallUs) return statement.wallUs > rival.wallUs;
+  return nameOfStatement(step, statement) < nameOfStatement(step, rival);
 }
 
 /** Returns the hash of the last statement, or '' if there is none. */

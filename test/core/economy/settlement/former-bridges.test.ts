@@ -54,6 +54,37 @@ describe('statements of a bridge that the cluster record has dropped', () => {
         expect(requestsOwedAt(`${partner}-1`, cluster)).to.equal(3);
       });
 
+      // The cluster refuses such a statement, so the partner must not prefer it. The counts vary the hashes.
+      for (const count of [1, 2, 3, 4])
+        it(`give way to a later rival, with ${count} items`, () => {
+          const [first, second] = trade.bridgesOf(partner, cluster) as [string, string];
+          trade.serve(cluster, partner, count, heir);
+          trade.months(0.2);
+          trade.rig.crash(heir);
+          trade.rig.crash(second);
+          trade.months(1);
+          expect(trade.statements(first, cluster)).to.have.length(1);
+          trade.rig.crash(signer);
+          trade.rig.crash(first);
+          const untilWallUs = trade.rig.nowUs + trade.rig.wallOffsetUs;
+          trade.months(1);
+          trade.rig.boot(heir);
+          trade.rig.boot(second);
+          trade.keepOnly(cluster, heir, { untilWallUs });
+          trade.months(4);
+          expect(trade.statements(heir, partner)).to.have.length(1);
+
+          trade.rig.boot(first);
+          trade.keepOnly(cluster, heir, { untilWallUs });
+          trade.months(1);
+          tradeFor(1, heir);
+          trade.months(1);
+          for (const node of [first, second]) {
+            expect(trade.statements(node, cluster)).to.deep.equal(trade.statements(heir, partner));
+            expect(requestsOwedAt(node, cluster)).to.equal(count + 1);
+          }
+        });
+
       it('R2-4: are refused if the signer is not known as a former bridge', () => {
         tradeFor(2, heir);
         trade.rig.crash(signer);

@@ -150,14 +150,18 @@ export class TradingClusters {
   }
 
   /** Gives all bridges a new record of the cluster, which lists only `kept`. */
-  keepOnly(cluster: string, kept: string, { isRemembered = true } = {}): void {
+  keepOnly(
+    cluster: string,
+    kept: string,
+    { isRemembered = true, untilWallUs = this.rig.nowUs + this.rig.wallOffsetUs } = {},
+  ): void {
     const { rig, specs } = this;
     const bridges = specs.filter(({ types }) => types.includes('bridge'));
     const dropped = bridges.find((spec) => spec.cluster === cluster && spec.name !== kept)!;
     const remaining = specs.filter((spec) => spec !== dropped);
     const recordOf = (name: string) =>
       recordFor(rig.cast, remaining, name, { version: { epoch: 1, version: name === cluster ? 2 : 1 } });
-    const former = { bridge: rig.peer(dropped.name), untilWallUs: rig.nowUs + rig.wallOffsetUs };
+    const former = { bridge: rig.peer(dropped.name), untilWallUs };
     for (const spec of bridges.filter((one) => one !== dropped)) {
       const { attestations, seeds, models, peerings } = rig.node(spec.name).given;
       const body = {
