@@ -1,7 +1,7 @@
 import type { ManifestVersion } from '../../../core/schema/manifest.ts';
 import * as kinds from '../../../core/schema/kinds.ts';
 import { MAX_DRIFT_PPM } from '../../base/clocks.ts';
-import { codeOf } from '../../../core/wording/reason.ts';
+import { codeOf, type ReasonCode } from '../../../core/wording/reason.ts';
 import type { Machine } from '../../world/machine.ts';
 import type { World } from '../../world/world.ts';
 import { onceSettled } from '../fault-model/limits.ts';
@@ -12,6 +12,9 @@ import { ConditionTimers, PerBoot } from '../support/per-boot.ts';
 import { findTableError } from './session-table.ts';
 import { OVERLOADED } from '../support/constants.ts';
 import { timerUs } from '../fault-model/clock-jumps.ts';
+
+/** Reasons for OVERLOADED other than the peering's limit. `shares-fair` and `prices-agreed` check them. */
+const JUDGED_ELSEWHERE: readonly (ReasonCode | null)[] = ['share-used', 'rejected-price'];
 
 /** The lowest hop count and latest origin time that a bridge has received for one version of a cluster record. */
 interface ReceivedRecord {
@@ -84,7 +87,7 @@ export class BridgeSessionsCheck extends InternalCheck {
     if (machine === undefined || machine.adversary !== null || machine.node.bridge === null) return;
     if (kind === kinds.WORKING) this.checkLimit(world, machine, to);
     else if (kind === kinds.REFUSED) {
-      if (!this.isRanked && body.code === OVERLOADED && codeOf(body.detail) !== 'share-used')
+      if (!this.isRanked && body.code === OVERLOADED && !JUDGED_ELSEWHERE.includes(codeOf(body.detail)))
         this.checkLimit(world, machine, to, true);
     } else if (kind === kinds.CROSS) this.checkCrossing(world, machine, to, body);
     else for (const item of body.records) this.checkNews(world, machine, item);

@@ -85,4 +85,11 @@ describe('a peering forger', () => {
     const held = [...machineOf(simulation.world, 'france/front').node.bridge!.agreements.held.values()];
     expect(held.map(({ peering }) => peering.version)).to.deep.equal([1, 1]);
   });
+
+  it('is refused if it names no price, which is not a lack of capacity', () => {
+    const scenario = withAdversary('peering-forger', true);
+    const price = { currency: 'EUR', micros: [1_000, 1_000] as const };
+    const peerings = scenario.peerings.map((peering) => ({ ...peering, price }));
+    expect(simulate({ ...scenario, peerings }).verdict()).to.deep.equal({ verdict: 'pass', reasons: [] });
+  });
 });

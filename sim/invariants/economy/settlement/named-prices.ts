@@ -27,6 +27,8 @@ export class NamedPricesCheck extends Guarantee {
     const between = [from.spec.cluster, to.spec.cluster];
     const trades = tradesBetween(world, between[0], between[1]);
     if (trades.length === 0 || hadByzantineBridge(world, between)) return;
+    // A Byzantine caller may name any price, and must then be refused.
+    if ((envelope.kind === CROSS ? from : to).adversary !== null) return;
     if (envelope.kind === CROSS) return this.checkPrice(world, from, to, envelope);
 
     const code = codeOf(envelope.body.detail);
