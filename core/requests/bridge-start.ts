@@ -3,6 +3,7 @@
  * would be final, so it reports the route as unreachable, and its caller tries another bridge.
  */
 import type { Peer } from '../kernel/peers.ts';
+import { drainReasonOf } from '../membership/affiliation.ts';
 import { doesExport, otherSideOf } from '../peering/peering.ts';
 import type { Bridge } from './bridge.ts';
 import type { Node } from './node.ts';
@@ -17,6 +18,8 @@ export function isStartingFor(
 ): boolean {
   const { sessionUs, sessionSilentUs } = node.config.parameters;
   if (bridge.sessions.beats * sessionUs > sessionSilentUs) return false;
+  // A bridge that is stopping or has left gives that as its reason.
+  if (drainReasonOf(node) !== null) return false;
   return isFromOutside ? awaitsCallerOrOffers(bridge, from) : awaitsExports(bridge, model);
 }
 
