@@ -73,10 +73,12 @@ function isDown(member: ProbedMember, report: NodeReport | null): boolean {
   if (state !== 'unknown') return state === 'dead';
   // A node that has been alone since its start never declares the others dead.
   if (probe === null) return report?.readiness?.phase === 'isolated';
-  return (
-    probe.failure !== null &&
-    ['isolated', 'recovering', 'stalled', 'ready'].includes(report?.readiness?.phase ?? '')
-  );
+  return probe.failure !== null && hasJoined(report);
+}
+
+/** Returns true if the reporting node runs, and has joined its cluster. */
+export function hasJoined(report: NodeReport | null): boolean {
+  return ['isolated', 'recovering', 'stalled', 'ready'].includes(report?.readiness?.phase ?? '');
 }
 
 function adviseReturn({ probe }: ProbedMember): string {

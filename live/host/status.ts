@@ -23,7 +23,7 @@ import type { Diagnosis } from '../ops/service-check.ts';
 import type { AdminHost } from './admin-host.ts';
 import type { ModelReport } from './pinned-models.ts';
 import { probeNode, probePort, probeRefusal, type Probe } from './probes.ts';
-import type { ProbedMember } from './reachability.ts';
+import { hasJoined, type ProbedMember } from './reachability.ts';
 import { listRestoreNotes } from './restore-note.ts';
 import type { Note } from '../ops/problem.ts';
 import { stopVerdictOf, type StopVerdict } from './stop-verdict.ts';
@@ -203,7 +203,7 @@ function probeMembers(identity: Identity, report: NodeReport | null): Promise<Pr
     .filter(({ state }) => state !== 'left')
     .sort((left, right) => +(left.state === 'alive') - +(right.state === 'alive'))
     .slice(0, MAX_PROBES);
-  const isJoined = ['isolated', 'recovering', 'stalled', 'ready'].includes(report?.readiness?.phase ?? '');
+  const isJoined = hasJoined(report);
   return Promise.all(
     members.map(async (member) => {
       const { id, address, state, hasExpired } = member;
