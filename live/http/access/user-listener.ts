@@ -8,7 +8,6 @@ import {
   type IncomingMessage,
   type RequestListener,
   type Server,
-  type ServerResponse,
 } from 'node:http';
 import { createServer as createHttpsServer, Server as HttpsServer } from 'node:https';
 import { BlockList, createServer, isIPv6, type AddressInfo, type Socket } from 'node:net';
@@ -70,7 +69,8 @@ export class UserListener {
   private readonly live: LiveNode;
   private readonly log: Logger;
   private readonly server: Server;
-  private readonly responses = new Set<ServerResponse>();
+  /** The connections that have carried a request. With TLS, these wrap `sockets`, and hold the unsent bytes. */
+  private readonly served = new Set<Socket>();
   private readonly sockets = new Set<Socket>();
   private readonly timer: NodeJS.Timeout;
   private warnedMs = 0;
@@ -103,7 +103,8 @@ export class UserListener {
     this.log = log;
     const serve: RequestListener = (request, response) => {
       listeners.set(request, this);
-      this.responses.add(response.once('close', () => this.responses.delete(response)));
+      const { socket } = request;
+      if (!this.served.has(socket)) this.served.add(socket.once('close', () => this.served.delete(socket)));
       requireProgress(request, response);
       requireReading(request, response);
       live.handler(request, response);
@@ -135,11 +136,9 @@ export class UserListener {
     return this.live.config.launch !== undefined;
   }
 
-  /** True while a complete response has yet to be handed to the operating system. */
+  /** True while a response waits for its client to read. A large one may not have been written in full yet. */
   get isFlushing(): boolean {
-    return [...this.responses].some(
-      ({ writableEnded, writableFinished }) => writableEnded && !writableFinished,
-    );
+    return [...this.served].some(({ writableLength }) => writableLength > 0);
   }
 
   get site(): Site {

@@ -24,6 +24,8 @@ const KEY_TERMS = {
 export interface Member {
   /** Posts to an OpenAI route. A buffer is sent as it is. */
   post(path: string, body: object, signal?: AbortSignal): Promise<{ status: number; text: string }>;
+  /** Like `post`, but leaves the reading of the response to the caller. */
+  open(path: string, body: object): Promise<IncomingMessage>;
   /** Returns the prompt tokens of each of the member's usage records. */
   billedTokens(): Promise<number[]>;
 }
@@ -65,7 +67,11 @@ export class BilledCluster {
     const client = await connect({ gateway: this.gateway.url, key, ca: readFileSync(this.gateway.ca) });
     const { token } = await eventually('an API key', () => client.apiKeys.create(KEY_TERMS));
     const member: Member = {
-      post: (path, body, signal) => this.post(token, path, body, signal),
+      post: async (path, body, signal) => {
+        const response = await this.open(token, path, body, signal);
+        return { status: response.statusCode!, text: await text(response) };
+      },
+      open: (path, body) => this.open(token, path, body),
       billedTokens: () => this.readReceipts(key),
     };
     const chat = { model: CHAT, messages: [{ role: 'user', content: 'Ready?' }] };
@@ -79,20 +85,14 @@ export class BilledCluster {
     await this.hosts.close();
   }
 
-  private async post(
-    token: string,
-    path: string,
-    body: object,
-    signal?: AbortSignal,
-  ): ReturnType<Member['post']> {
+  private open(token: string, path: string, body: object, signal?: AbortSignal): Promise<IncomingMessage> {
     const headers = { authorization: `Bearer ${token}`, 'content-type': 'application/json' };
     const options = { method: 'POST', agent: this.agent, headers, signal };
-    const response = await new Promise<IncomingMessage>((resolve, reject) => {
+    return new Promise((resolve, reject) => {
       request(`${this.gateway.url}/openai/v1/${path}`, options, resolve)
         .on('error', reject)
         .end(Buffer.isBuffer(body) ? body : JSON.stringify(body));
     });
-    return { status: response.statusCode!, text: await text(response) };
   }
 
   private async readReceipts(key: string): Promise<number[]> {

@@ -1,4 +1,5 @@
 import { randomBytes } from 'node:crypto';
+import { json } from 'node:stream/consumers';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { expect } from 'chai';
 import { eventually } from '../../hosts.ts';
@@ -13,7 +14,7 @@ const embed: Script = (response, request) => {
   const inputs: string[] = request.body['input'];
   if (inputs.includes(BAD_TEXT)) return reply(400, { error: { message: 'no' } })(response, request);
   const data = inputs.map((input, index) => {
-    const vector = new Float32Array(DIMENSIONS).fill(Number(input), 0, 1);
+    const vector = new Float32Array(DIMENSIONS).fill(Math.PI).fill(Number(input), 0, 1);
     return { index, embedding: Buffer.from(vector.buffer).toString('base64') };
   });
   return reply(200, { data, usage: { prompt_tokens: inputs.length } })(response, request);
@@ -120,6 +121,19 @@ describe('large requests to a gateway whose model runs on another node', functio
     await restarted;
     expect(status).to.equal(200);
     await expectBilled(400);
+  });
+
+  it('a clean stop of the gateway waits for a client that reads its embeddings late', async () => {
+    const { gateway } = cluster;
+    // As decimal numbers, these vectors exceed the buffers of the connection.
+    const response = await ann.open('embeddings', { model: EMBED, input: numbers(127).map(String) });
+    const stopped = gateway.stop();
+    await Promise.race([stopped, sleep(2_000)]);
+    const body = await json(response).catch((error: Error) => ({ data: error.message }));
+    await stopped;
+    gateway.start();
+    await eventually('the restart', async () => (await send([1])).status === 200);
+    expect(body).to.have.property('data').with.lengthOf(127);
   });
 
   it('a clean stop of the gateway lets a batch finish its later parts', async () => {
