@@ -175,6 +175,18 @@ function acceptReplica(step: Step, pods: PodHost, source: ReplyAddress, replica:
     if (isPulling(node, pods, now) || awaitsNetwork(pods, entry, now)) answerOffer(step, offered, PULLING);
     return;
   }
+  // A repair takes no further space, so a host without room for the new versions still pulls its damaged chunks.
+  const isBroken = ({ hash }: Ref): boolean => entry.staged?.damaged.includes(hash) === true;
+  if (problem !== null && unfit === null && missing.some(isBroken) && !isPaused(pods, now, replica)) {
+    startPull(step, pods, entry, {
+      source,
+      replica,
+      needed: needed.filter(isBroken),
+      missing: missing.filter(isBroken),
+      addedBytes: 0,
+    });
+    return decline(step, offered, problem, UNABLE);
+  }
 
   if (listing !== null && (pods.pulls.get(pod)?.source ?? source).to === source.to) dropPull(pods, entry);
   if (problem !== null) return decline(step, offered, problem, unfit === null ? UNABLE : NOT_KEPT);

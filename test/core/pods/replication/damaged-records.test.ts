@@ -9,6 +9,7 @@ import {
   fileOf,
   leave,
   restart,
+  setStorage,
   startHosts,
   Upload,
 } from '../../../support/large-pods.ts';
@@ -63,6 +64,18 @@ describe('a pod host', function () {
     rig.advance(20 * SECOND_US);
     expect(download(ann)).to.deep.equal([['photo']]);
     expect(countParts(rig, 'host-2')).to.equal(0);
+  });
+
+  it('R6.1-9: repairs a damaged chunk although it has no room for a newer version', () => {
+    const { rig, ann, home } = startHosts(['eu/fr', 'eu/fr']);
+    ann.write(home, 'old');
+    setStorage(rig, 'host-2', 1_500, 1_500);
+    rig.advance(2 * SECOND_US);
+    ann.write(home, 'sibling', [], 5 * SECOND_US);
+    const damaged = rig.damage.of(rig.station('host-2').disk).add('old');
+    rig.advance(90 * SECOND_US);
+    expect(chunksOn(rig, 'host-2')).to.deep.equal(['old']);
+    expect([...damaged]).to.deep.equal([]);
   });
 
   itProperty(
