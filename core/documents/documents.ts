@@ -174,5 +174,7 @@ function onDocuments(step: Step<State>, body: SuppliedDocuments): void {
     announceTo(step, index);
     sendOwnTestimony(step, index);
   }
-  if (node.bridge !== null) replaceAgreements(step, node.bridge, body.partners);
+  if (node.bridge === null) return;
+  replaceAgreements(step, node.bridge, body.partners);
+  node.hooks.onPeeringsSupplied(step);
 }

@@ -47,6 +47,8 @@ export interface Feature<State = unknown, Saved = unknown> {
   onCertificateRejected?(step: Step<State>, sender: Peer): void;
   /** Called when a gateway joins or leaves this node's list of live members. */
   onGatewaysChanged?(step: Step<State>): void;
+  /** Called when a bridge has received its peerings from the cluster's board. */
+  onPeeringsSupplied?(step: Step<State>): void;
   /** Lists the stored state that other members must have before this node leaves. It must not change the node. */
   holdings?(state: State, node: Node, now: Now): Holding[];
   /** Called when the node starts to leave. Send any state that regular replication would not move. */

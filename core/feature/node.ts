@@ -53,4 +53,5 @@ export type Step = StepContext<Node>;
 export interface FeatureHooks extends AgentHooks {
   configInForce(node: Pick<Node, 'given' | 'features'>): NodeConfig;
   ownFeatures(node: Pick<Node, 'features'>): OwnFeatures;
+  onPeeringsSupplied(step: Step): void;
 }

@@ -119,6 +119,10 @@ export function onGatewaysChanged(step: Step): void {
   for (const feature of FEATURES) feature.onGatewaysChanged?.(new FeatureStep(feature, step));
 }
 
+export function onPeeringsSupplied(step: Step): void {
+  for (const feature of FEATURES) feature.onPeeringsSupplied?.(new FeatureStep(feature, step));
+}
+
 export function onLeaving(step: Step): void {
   for (const feature of FEATURES) feature.onLeaving?.(new FeatureStep(feature, step));
 }

@@ -1,5 +1,5 @@
 /** Classifies the keys that connect to the peer listener, and decides which messages each class may send. */
-import { hasAccountWith } from '../../core/economy/settlement/parties.ts';
+import { isPartnerBridge } from '../../core/economy/settlement/parties.ts';
 import { settlement } from '../../core/economy/settlement/settlement.ts';
 import { GOVERNANCE_PAGE, GOVERNANCE_QUERY, isLogOffer } from '../../core/governance/catch-up.ts';
 import { LEFT } from '../../core/membership/member.ts';
@@ -15,8 +15,8 @@ import { findTester } from '../../core/membership/testers.ts';
 import { isForTester } from '../../core/trust/tester-certificate.ts';
 
 /**
- * A `bridge` belongs to a peered cluster, and a `tester` to `conform`. A `former-bridge` belongs to a cluster whose priced
- * peering has ended, and may only settle the account. A node that has left, expired or been removed is a `stranger`.
+ * A `bridge` belongs to a peered cluster, and a `tester` to `conform`. A `former-bridge` belongs to a cluster whose
+ * peering has ended, and may only settle accounts. A node that has left, expired or been removed is a `stranger`.
  */
 export type PeerClass = 'member' | 'bridge' | 'former-bridge' | 'tester' | 'stranger';
 
@@ -37,7 +37,7 @@ function standingOf(node: Node, peer: Peer | null): PeerClass {
   if (findTester(node, peer) !== undefined) return 'tester';
   if (node.bridge === null) return 'stranger';
   if (sessionWith(node.bridge.sessions, peer) !== null) return 'bridge';
-  return hasAccountWith(node, peer) ? 'former-bridge' : 'stranger';
+  return isPartnerBridge(node, peer) ? 'former-bridge' : 'stranger';
 }
 
 /** Returns true for a member, a contact through which this node joins, or a peered bridge, even before it has replied. */

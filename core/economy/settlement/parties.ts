@@ -49,10 +49,9 @@ export function isParty({ node }: SettlementStep, { left, right }: Account, peer
   return isBridgeOf(node, left, peer) || isBridgeOf(node, right, peer);
 }
 
-/** Returns true if the peer is a bridge of another cluster with which this bridge has an account. */
-export function hasAccountWith(node: Node, peer: Peer): boolean {
-  const accounts = [...(node.features.settlement?.accounts.values() ?? [])];
-  return accounts.some(({ account }) => isBridgeOf(node, counterpartyOf(node, account), peer));
+/** Returns true for a bridge of a present or former partner. Even a free peering may have had a price before. */
+export function isPartnerBridge(node: Node, peer: Peer): boolean {
+  return [...node.bridge!.agreements.held.keys()].some((cluster) => isBridgeOf(node, cluster, peer));
 }
 
 /** Returns true for a current operator. A partner's founders are in office until its decision log says otherwise. */
@@ -117,7 +116,7 @@ export function otherBridgesOf(step: SettlementStep, { left, right }: Account): 
 }
 
 /** Returns true if the two clusters' peering is in force. */
-export function isPeered({ node, now }: Pick<SettlementStep, 'node' | 'now'>, account: Account): boolean {
+export function isPeered({ node, now }: SettlementStep, account: Account): boolean {
   return agreementWith(node, node.bridge!.agreements, counterpartyOf(node, account), now) !== null;
 }
 

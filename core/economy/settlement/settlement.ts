@@ -34,6 +34,7 @@ import {
   type BatchCopy,
   type EntriesAck,
 } from './copies.ts';
+import { noteIfFinal } from './completeness.ts';
 import { forgetFailedAnswers, recordCrossing } from './crossings.ts';
 import { handOverAccounts, settlementHoldings } from './handover.ts';
 import {
@@ -187,6 +188,7 @@ export const settlement: Feature<Settlement, SettlementRecord> = {
         const held = findAccountState(step, sync.account, envelope);
         if (held === null) return;
         onAccountSync(step, held, sync, envelope.from);
+        noteIfFinal(step, held);
         runDueWork(step);
       },
     },
@@ -281,6 +283,7 @@ export const settlement: Feature<Settlement, SettlementRecord> = {
   ],
   onRestored: restore,
   onReady: resume,
+  onPeeringsSupplied: openPricedAccounts,
   onLeaving: handOverAccounts,
   holdings: settlementHoldings,
   nextWakeUs: ({ nextUs }) => nextUs,
@@ -326,7 +329,7 @@ function restore(step: SettlementStep, _: string, kept: SettlementRecord): void 
   const { node } = step;
   // The node may have lost its bridge role since it stored this record.
   if (node.bridge === null) return;
-  const { account, batch, batchSignature: signature, page, remittance, statement } = kept;
+  const { account, batch, batchSignature: signature, page, remittance, statement, finalVersion } = kept;
   const held = openAccount(step, account);
   if (batch !== null) {
     const isByLeft = (genesisHash(node.pure, node.config.genesis) === account.left) === (signature === null);
@@ -335,17 +338,22 @@ function restore(step: SettlementStep, _: string, kept: SettlementRecord): void 
   if (page !== null)
     held.settled.set(page.statement, [...(held.settled.get(page.statement) ?? []), page.items]);
   if (remittance !== null) held.remittances.set(keyOfRemittance(node.pure, remittance), remittance);
+  if (finalVersion !== null) held.finalVersion = finalVersion;
   if (statement?.number === held.statements.length + 1) held.statements = [...held.statements, statement];
 }
 
-function resume(step: SettlementStep): void {
-  const { bridge } = step.node;
-  if (bridge === null) return;
-  // Open every priced account, so that a bridge that lost its disk recovers its entries by anti-entropy.
-  for (const key of peeredKeys(bridge.agreements)) {
-    const { price } = bridge.agreements.held.get(key)!.peering;
-    if (price !== null) openAccount(step, accountBetween(bridge.agreements.own, key, price.currency));
+/** A bridge that is new or has lost its disk then recovers the accounts by anti-entropy, also those of ended peerings. */
+function openPricedAccounts(step: SettlementStep): void {
+  const { agreements } = step.node.bridge!;
+  for (const key of peeredKeys(agreements)) {
+    const { price } = agreements.held.get(key)!.peering;
+    if (price !== null) openAccount(step, accountBetween(agreements.own, key, price.currency));
   }
+}
+
+function resume(step: SettlementStep): void {
+  if (step.node.bridge === null) return;
+  openPricedAccounts(step);
   if (step.state === null) return;
   for (const held of accountsOf(step.state)) dropIncomplete(step, held);
   runDueWork(step);

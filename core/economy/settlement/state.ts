@@ -105,6 +105,8 @@ const accountStateShape = record({
   nextListUs: integer,
   /** Until this monotonic time, a bridge that has just started may lack payments. 0 once it knows that it does not. */
   mayLackPaymentsUntilUs: integer,
+  /** The version of the ended peering whose last statement this bridge is known to have, or null. */
+  finalVersion: optional(integer),
   /** All statements signed by both sides, oldest first. */
   statements: list(shared(statementShape), MAX_STATEMENTS),
   /** Items of the most recent statements, by statement number. */
@@ -172,7 +174,7 @@ export const settlementShape = record({
 export type Settlement = Of<typeof settlementShape>;
 export type SettlementStep = Step<Settlement>;
 
-/** A disk record: a batch, a statement, a page of statement items or a remittance. */
+/** A disk record: a batch, a statement, a page of statement items, a remittance or the account's `finalVersion`. */
 export const settlementRecordShape = record({
   account: accountShape,
   batch: optional(record({ name: crossingId, entries: entriesShape })),
@@ -182,6 +184,7 @@ export const settlementRecordShape = record({
   remittance: optional(remittanceShape),
   /** Set if `batch` is the other cluster's. */
   batchSignature: sinceVersion(2, bridgeSignatureShape),
+  finalVersion: sinceVersion(2, integer),
 });
 export type SettlementRecord = Readonly<Of<typeof settlementRecordShape>>;
 
@@ -235,6 +238,7 @@ export function openAccount(step: SettlementStep, account: Account): AccountStat
     missing: null,
     nextListUs: 0,
     mayLackPaymentsUntilUs: monoUs + CATCH_UP_US,
+    finalVersion: null,
     statements: [],
     settled: new Map(),
     remittances: new Map(),
@@ -265,7 +269,14 @@ export function storeRecord(
   key: string,
   kept: Partial<SettlementRecord> | null,
 ): number {
-  const empty = { batch: null, statement: null, page: null, remittance: null, batchSignature: null };
+  const empty = {
+    batch: null,
+    statement: null,
+    page: null,
+    remittance: null,
+    batchSignature: null,
+    finalVersion: null,
+  };
   return step.keep(`${keyOf(account)}/${key}`, kept === null ? null : { account, ...empty, ...kept });
 }
 

@@ -1,9 +1,9 @@
 /** `GET /v1/settlements`: a bridge's record of debts between its cluster and others, for the cluster's operators only. */
 import type { Express } from 'express';
 import { isOperator } from '../../../core/economy/ledger/accounts.ts';
-import { counterpartyName, isPeered } from '../../../core/economy/settlement/parties.ts';
+import { isComplete } from '../../../core/economy/settlement/completeness.ts';
+import { counterpartyName } from '../../../core/economy/settlement/parties.ts';
 import { accountsOf, type AccountState } from '../../../core/economy/settlement/state.ts';
-import { isCaughtUp } from '../../../core/economy/settlement/sync.ts';
 import { describeAccount, describeEntries, type SettlementReport } from './settlement-report.ts';
 import type { LiveNode } from '../../node/live-node.ts';
 import { sendError } from '../base/http-replies.ts';
@@ -47,12 +47,10 @@ export function describeSettlements(live: LiveNode, entriesOf?: number): Settlem
   });
 }
 
-/** A bridge may have been restored, so its figures are complete only once it has compared them with each partner's. */
 function describeCatchUp(live: LiveNode): string | null {
   const { node } = live.driver;
-  const now = live.driver.readClocks();
   const names = listAccounts(live)
-    .filter((held) => !isCaughtUp(held) && isPeered({ node, now }, held.account))
+    .filter((held) => !isComplete(node, held))
     .map(({ account }) => counterpartyName(node, account));
   if (names.length === 0) return null;
   return `${live.config.name} has not yet compared its records with ${[...new Set(names)].join(', ')} since it started`;
