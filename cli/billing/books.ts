@@ -14,16 +14,16 @@ import { formatMonth } from '../../live/base/months.ts';
 import { decimalOf, formatAmount } from '../../live/client/amount-text.ts';
 import { CallFailed } from '../../live/client/caller.ts';
 import { currencyOf, namesOf, readLedger, type LedgerReport } from '../../live/client/ledger-client.ts';
-import { readTransfers, type Transfer } from '../../live/client/settlement-client.ts';
+import { readTransfers, type Transfer, type Transfers } from '../../live/client/settlement-client.ts';
 import { BYTE_ORDER_MARK, csvOf } from '../../formats/csv-writer.ts';
 import { ClusterClient, readerIdentityOf, type ClusterOptions } from '../connection/cluster-client.ts';
 import { formatTime } from '../governance/format.ts';
 import { alignColumns, COLUMNS, printError, escapeControls, printLine } from '../terminal/lines.ts';
 import { checkOutput, writeOutput } from '../terminal/files.ts';
 import { labelOf } from './account-names.ts';
-import { warnIfIncomplete } from './incomplete.ts';
+import { CHECK_BRIDGE, warnIfIncomplete } from './incomplete.ts';
 import { describePrices } from './prices.ts';
-import { UsageError } from '../terminal/usage.ts';
+import { EXIT_TEMPORARY_FAILURE, UsageError } from '../terminal/usage.ts';
 import { isoTime, printJson, type JsonOption } from '../terminal/json.ts';
 import { tariffsToJson } from './billing-json.ts';
 import { counted } from '../../formats/quantity-text.ts';
@@ -61,7 +61,7 @@ export async function showBooks(options: BooksOptions): Promise<number> {
   const whole = at.clusters.includes(ledger.cluster)
     ? new ClusterClient({ ...options, node: ledger.cluster })
     : at;
-  const transfers = records === null ? [] : await findTransfers(whole, reader, ledger);
+  const { transfers, incomplete: transfersGap } = await findTransfers(whole, reader, ledger);
   // Only the journal shows reversed entries, each with its counter-entry.
   const reversed = records === null || csv === undefined ? [] : reversedTransactions(ids, records);
   const others = [...bills, ...transfers.map(transactionOf), ...reversed];
@@ -70,6 +70,7 @@ export async function showBooks(options: BooksOptions): Promise<number> {
   if (ledger.silent.length > 0)
     printError(`The books may be incomplete: ${escapeControls(ledger.silent.join(', '))} did not answer.`);
   warnIfIncomplete(ledger, 'The books');
+  warnIfIncomplete({ incomplete: transfersGap }, 'Payments between clusters', CHECK_BRIDGE);
   if (books === null && records !== null) throw new UsageError('the totals are too large to compute exactly');
   if (csv !== undefined) {
     const [journal = '', accounts = ''] = files;
@@ -84,10 +85,11 @@ export async function showBooks(options: BooksOptions): Promise<number> {
     printLine(
       `${counted(books!.transactions.length, 'transaction')} written to ${journal}, and account balances to ${accounts}`,
     );
-    return 0;
+    // The files cannot carry the warning, so a script must learn of it from the exit code.
+    return transfersGap === null ? 0 : EXIT_TEMPORARY_FAILURE;
   }
   if (options.json) {
-    printJson(booksToJson(ledger, books));
+    printJson(booksToJson({ ...ledger, incomplete: ledger.incomplete ?? transfersGap }, books));
     return 0;
   }
   printLine(`${ledger.cluster}, as reported by ${escapeControls(ledger.node)} at ${formatTime(wallUs)}`);
@@ -123,14 +125,14 @@ function booksToJson(ledger: LedgerReport, books: Books | null): object {
   };
 }
 
-/** Reads payments between clusters, which only bridges record. */
-async function findTransfers(at: ClusterClient, reader: Identity, ledger: LedgerReport): Promise<Transfer[]> {
+/** Reads payments between clusters, which only bridges record and only operators may read. */
+async function findTransfers(at: ClusterClient, reader: Identity, ledger: LedgerReport): Promise<Transfers> {
+  if (ledger.records === null) return { transfers: [], incomplete: null };
   try {
     return await readTransfers(at.findNodes('bridge'), reader, currencyOf(ledger));
   } catch (error) {
     if (!(error instanceof CallFailed)) throw error;
-    printError(`Payments between clusters are omitted: ${escapeControls(error.message)}`);
-    return [];
+    return { transfers: [], incomplete: error.message };
   }
 }
 

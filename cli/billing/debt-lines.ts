@@ -32,8 +32,8 @@ export function printAccount(report: SettlementReport, nowUs: number): void {
     );
   if (disputed.takenMicros > 0)
     printLine(`  disputed: we have no record of ${amountOf(disputed.takenMicros)} of usage that it served`);
-  const both = `${amountOf(running.givenMicros)} and served ${amountOf(running.takenMicros)}`;
-  printLine(`  since the last statement, that cluster used ${both}`);
+  const both = `${amountOf(running.givenMicros)} and used ${amountOf(running.takenMicros)}`;
+  printLine(`  since the last statement, we served ${both}`);
   const limit = ({ limitedWallUs }: { limitedWallUs: number }): string =>
     limitedWallUs <= nowUs ? 'until the debt is paid' : `from ${formatTime(limitedWallUs, nowUs)}`;
   if (arrears !== null)

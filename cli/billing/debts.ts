@@ -16,7 +16,9 @@ import { readBankLine, type BankOptions } from './bank-reference.ts';
 import { confirmDestruction, type YesOption } from '../terminal/confirm.ts';
 import { describeOverpayment, planPayment, planReversal } from './cluster-payments.ts';
 import { describeBalance, printAccount } from './debt-lines.ts';
-import { warnIfIncomplete } from './incomplete.ts';
+import { CHECK_BRIDGE, warnIfIncomplete } from './incomplete.ts';
+import { requireCompleteBooks } from './incomplete-books.ts';
+import { withLedger } from './ledger-entry.ts';
 import { formatTime } from '../governance/format.ts';
 import { escapeControls, printLine } from '../terminal/lines.ts';
 import { UsageError } from '../terminal/usage.ts';
@@ -26,9 +28,6 @@ interface SettleOptions extends ClusterOptions, BankOptions, JsonOption, YesOpti
   readonly reverse?: boolean;
   readonly entries?: boolean;
 }
-
-const RETRY =
-  'Try again in a minute. If this persists, check the peering with `watershed node status` on that bridge.';
 
 /** With an amount, records a payment from the other cluster. Without one, prints the debts. */
 export async function settleDebts(
@@ -54,8 +53,11 @@ export async function settleDebts(
   );
   const wallUs = report.wallMs * 1_000;
   const settlements = report.settlements.filter((one) => cluster === undefined || one.cluster === cluster);
-  if (cluster !== undefined && settlements.length === 0)
-    throw new UsageError(`${own} has no account with ${cluster}; only a peering with a price creates one`);
+  if (cluster !== undefined && settlements.length === 0) {
+    const known = [...new Set(report.settlements.map((one) => one.cluster))].join(', ');
+    const hint = known === '' ? 'only a peering with a price creates one' : `its accounts are with ${known}`;
+    throw new UsageError(`${own} has no account with ${cluster}; ${hint}`);
+  }
   if (options.json) {
     printJson({ cluster: own, asOf: isoTime(wallUs), debts: settlements, incomplete: report.incomplete });
     return 0;
@@ -65,7 +67,7 @@ export async function settleDebts(
     if (settlements.length === 0)
       printLine('There are no debts on record. They arise only from usage under a peering with a price.');
     for (const one of settlements) printAccount(one, wallUs);
-    warnIfIncomplete(report, 'The figures', RETRY);
+    warnIfIncomplete(report, 'The figures', CHECK_BRIDGE);
     return 0;
   }
   // Two clusters have one account for each currency that their peerings have used.
@@ -75,8 +77,9 @@ export async function settleDebts(
   const micros = readAmount(amount, currency);
   const typed = { ...readBankLine(options, wallUs), micros, isDated: options.on !== undefined };
   const isReversal = options.reverse === true;
-  warnIfIncomplete(report, 'The figures', RETRY);
+  warnIfIncomplete(report, 'The figures', CHECK_BRIDGE);
   const payment = (isReversal ? planReversal : planPayment)(settlement, typed, wallUs);
+  if (!isReversal) await withLedger(options, (session) => requireCompleteBooks(session, { kind: 'payment' }));
   const overpayment = isReversal ? null : describeOverpayment(settlement, micros);
   if (overpayment !== null) await confirmDestruction({ description: [overpayment], yes: options.yes });
   const terms = termsOfPayment(settlement, payment);

@@ -73,15 +73,24 @@ export function transfersOf({ cluster, isLeft, payments }: SettlementReport): Tr
   }));
 }
 
+export interface Transfers {
+  readonly transfers: Transfer[];
+  /** Why some transfers may be missing, or null. */
+  readonly incomplete: string | null;
+}
+
 /** Returns the transfers in one currency, because a ledger has only one. Rejects with CallFailed. */
 export async function readTransfers(
   bridges: readonly string[],
   identity: Identity,
   currency: string,
-): Promise<Transfer[]> {
-  if (bridges.length === 0) return [];
-  const { settlements } = await readSettlements(bridges, identity);
-  return settlements.filter((one) => one.currency === currency).flatMap(transfersOf);
+): Promise<Transfers> {
+  if (bridges.length === 0) return { transfers: [], incomplete: null };
+  const { settlements, incomplete } = await readSettlements(bridges, identity);
+  return {
+    transfers: settlements.filter((one) => one.currency === currency).flatMap(transfersOf),
+    incomplete,
+  };
 }
 
 /** Resolves once the first bridge that answers has stored the remittance. Rejects with CallFailed. */
