@@ -12,9 +12,11 @@ import {
   NOTE_OUTCOME,
   REFUSED,
   RUN,
+  WAITING,
   type Candidate,
 } from '../../../../core/schema/kinds.ts';
 import { OVERLOADED, NO_CAPABLE_NODE, OK, UNKNOWN_MODEL } from '../../../../core/schema/outcomes.ts';
+import { because, type Reason } from '../../../../core/wording/reason.ts';
 import { WALL_EPOCH_US } from '../../../../sim/base/clocks.ts';
 import { DeadlinesCheck } from '../../../../sim/invariants/requests/deadlines.ts';
 import type { Invariant } from '../../../../sim/invariants/support/invariant.ts';
@@ -108,7 +110,10 @@ describe('request invariants', () => {
     const candidate = (changes: object = {}) => ({ ...eligible, load, ...changes }) as unknown as Candidate;
 
     /** A gateway looks up candidates, calls one if `asks` is set, and then rejects the request. */
-    function play(candidates: Candidate[], { asks = false, heardAttempt = 1, code = NO_CAPABLE_NODE } = {}) {
+    function play(
+      candidates: Candidate[],
+      { asks = false, heardAttempt = 1, code = NO_CAPABLE_NODE, detail = '' as Reason } = {},
+    ) {
       const { world, lineage, unrestricted } = stage;
       const invariant = new RejectionCauseCheck(lineage);
       const by = { from: US_FRONT, to: FRANCE_FRONT };
@@ -123,9 +128,13 @@ describe('request invariants', () => {
           world,
           sent(unrestricted, { kind: RUN, ...by, to: US_COMPUTE, body: unrestricted.want }),
         );
-      invariant.onSent(world, sent(unrestricted, { kind: REFUSED, ...by, body: { code } }));
+      invariant.onHandled(world, sent(unrestricted, { kind: WAITING, from: by.to, to: by.from, body: {} }));
+      invariant.onSent(world, sent(unrestricted, { kind: REFUSED, ...by, body: { code, detail } }));
       return [invariant.checked, invariant.violated];
     }
+
+    it('detects a request that is abandoned although its caller is waiting', () =>
+      expect(play([candidate()], { detail: because('request-abandoned') })).to.deep.equal([1, 1]));
 
     it('detects a rejection although an eligible candidate was not tried', () => {
       expect(play([candidate()])).to.deep.equal([1, 1]);
