@@ -166,3 +166,19 @@ export function errorOfRejections(rejected: readonly RejectedCandidate[]): Error
     return NO_ELIGIBLE_NODE;
   return NO_CAPABLE_NODE;
 }
+
+/** Derives a rejection reason from the error code, for a peer that gave none. */
+export function rejectionOfCode(code: ErrorCode): RejectionReason {
+  switch (code) {
+    case OVERLOADED:
+      return REJECTED_BUSY;
+    case NO_ELIGIBLE_NODE:
+      return REJECTED_INELIGIBLE;
+    case CLUSTER_UNREACHABLE:
+      return REJECTED_UNREACHABLE;
+    case TRUST_TOO_LOW:
+      return REJECTED_TRUST;
+    default:
+      return REJECTED_REFUSED;
+  }
+}

@@ -15,7 +15,7 @@ import {
   recordRemoteOverload,
   recordTurn,
 } from './history.ts';
-import { errorOfRejections } from './decide.ts';
+import { errorOfRejections, rejectionOfCode } from './decide.ts';
 import { bodyOf, kindOfOutcome, refusal, type Outcome } from '../base/request-outcome.ts';
 import {
   CLUSTER_UNREACHABLE,
@@ -29,17 +29,12 @@ import {
   OVERLOADED,
   STAGE_FEDERATION,
   STAGE_LOCAL,
-  REJECTED_BUSY,
-  REJECTED_INELIGIBLE,
-  REJECTED_REFUSED,
   REJECTED_SILENT,
-  REJECTED_TRUST,
   REJECTED_UNREACHABLE,
   REJECTED_UPSTREAM,
   TRUST_TOO_LOW,
   UNKNOWN_OUTCOME,
   type ErrorCode,
-  type RejectionReason,
 } from '../schema/outcomes.ts';
 import {
   hasStreamed,
@@ -470,20 +465,4 @@ function recordPeerFailure(step: Step, { targets }: Searcher, failed: Peer): voi
   if (noteFailure(targets, failed, now.monoUs, node.config.parameters))
     note(step, null, kinds.NOTE_EJECTED, failed);
   if (before !== null) assertFailure(before, targets.get(failed)!, now.monoUs, node.config.parameters);
-}
-
-/** Derives a rejection reason from the error code, for a peer that gave none. */
-function rejectionOfCode(code: ErrorCode): RejectionReason {
-  switch (code) {
-    case OVERLOADED:
-      return REJECTED_BUSY;
-    case NO_ELIGIBLE_NODE:
-      return REJECTED_INELIGIBLE;
-    case CLUSTER_UNREACHABLE:
-      return REJECTED_UNREACHABLE;
-    case TRUST_TOO_LOW:
-      return REJECTED_TRUST;
-    default:
-      return REJECTED_REFUSED;
-  }
 }
