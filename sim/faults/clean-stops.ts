@@ -5,9 +5,22 @@ import { activeFaults } from '../base/active-faults.ts';
 import { hitsCrashPoint } from '../devices/disk.ts';
 import type { Machine } from '../world/machine.ts';
 import type { World } from '../world/world.ts';
+import type { ArmedFault } from './fault-handler.ts';
 
-export function isStopping({ isUp, node }: Machine): boolean {
+function isStopping({ isUp, node }: Machine): boolean {
   return isUp && node.affiliation?.isStopping === true;
+}
+
+/** Returns true if a node is draining, or was told to during the fault. A paused node has not yet read that order. */
+export function owesRestart({ scenario, nowUs }: World, machine: Machine, { beganUs }: ArmedFault): boolean {
+  const wasTold = (scenario.orders ?? []).some(
+    (order) =>
+      order.kind === 'drain' &&
+      order.nodes.includes(machine.spec.name) &&
+      order.atUs >= beganUs &&
+      order.atUs <= nowUs,
+  );
+  return isStopping(machine) || (machine.isUp && wasTold);
 }
 
 export class CleanStops {

@@ -3,7 +3,7 @@ import type { Machine } from '../world/machine.ts';
 import type { ResolvedNodeFault } from '../scenario/faults/resolved-node-faults.ts';
 import type { World } from '../world/world.ts';
 import { activeFaults } from '../base/active-faults.ts';
-import { isStopping } from './clean-stops.ts';
+import { owesRestart } from './clean-stops.ts';
 import { CLOCK_HANDLER } from './clock-faults.ts';
 import { DEVICE_HANDLERS } from './device-faults.ts';
 import { endInstantFault, type ArmedFault, type FaultHandler, type FaultHandlers } from './fault-handler.ts';
@@ -20,7 +20,7 @@ export const NODE_HANDLERS: FaultHandlers<ResolvedNodeFault> = {
     end(world, armed) {
       // Only a restart ends a drain, so a node that is still busy is stopped, as a live one is after `drainTimeout`.
       for (const machine of detachFault(world, armed))
-        if (armed.fault.point === 'drained' && isStopping(machine)) restart(world, machine);
+        if (armed.fault.point === 'drained' && owesRestart(world, machine, armed)) restart(world, machine);
       powerOn(world, armed);
     },
   },

@@ -144,6 +144,15 @@ describe('R5.3-5: a running answer', () => {
       expect(faults.counts[0].affected, 'clean stops').to.equal(1);
     });
 
+  it('is served by a gateway that was paused throughout its clean restart', () => {
+    const orders = [{ kind: 'drain', atUs: 3e6, nodes: [GATEWAY] }] as const;
+    const faults: ResolvedFault[] = [
+      { kind: 'pause', atUs: 2e6, untilUs: 6e6, nodes: [GATEWAY] },
+      { kind: 'crash', point: 'drained', atUs: 3e6, untilUs: 5e6, nodes: [GATEWAY] },
+    ];
+    expect(run(faults, { orders }).outcome).to.equal('OK');
+  });
+
   it('that reads pods waits for its lease, and sends nothing without it', () => {
     const base = withPodUsers();
     const hosts = base.nodes.filter(({ types }) => types.includes('pod-host')).map(({ name }) => name);
