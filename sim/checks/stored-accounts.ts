@@ -46,10 +46,11 @@ export class StoredAccounts {
     );
   }
 
-  /** Returns the readable records in key order. */
-  private recordsOn({ disk }: Machine): SettlementRecord[] {
+  /** Returns the bridge's records in key order. A running node still has those that have rotted since it started. */
+  private recordsOn({ disk, isUp }: Machine): SettlementRecord[] {
     const { decoded, prefix, pure } = this;
-    const keys = disk.records.keys().filter((key) => key.startsWith(prefix) && !disk.isRotten(key));
+    const isLost = (key: string): boolean => disk.isRotten(key) && (!isUp || disk.unloaded.has(key));
+    const keys = disk.records.keys().filter((key) => key.startsWith(prefix) && !isLost(key));
     return keys.sort(compareTexts).flatMap((key) => {
       const record = disk.records.get(key)!;
       if (!decoded.has(record))

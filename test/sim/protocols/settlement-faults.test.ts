@@ -78,6 +78,12 @@ describe('settlement under changes and faults', () => {
       expectAllSettled(simulation, 3);
     });
 
+  for (const restart of ['', ', { at: 70s, restart: buyer/bridge-1 }'])
+    it(`R2-9: a bridge whose disk rots keeps every statement${restart && ', also after a restart'}`, () => {
+      const faults = `faults: [{ at: 36s, bitRot: buyer/bridge-1 }${restart}]`;
+      expectAllSettled(trade(faults, { duration: '150s' }), 4);
+    });
+
   it('R2-9: two halves that sign rival statements settle every answer once, and are paid once', () => {
     // The restart starts new batches, so the losing half deletes its first ones before it learns of its rival.
     const halves = '{ between: [[buyer/bridge-1, seller/bridge-1], [buyer/bridge-2, seller/bridge-2]] }';
