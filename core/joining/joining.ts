@@ -217,10 +217,15 @@ export function onSponsorAnswer(step: Step, envelope: Envelope): boolean {
     const { code, detail } = envelope.body;
     if (codeOf(detail) === 'sponsor-not-member' && mayResumeAlone(step, joining))
       completeJoin(step, affiliation, joining, joining.certificate!);
-    else if (isRetryable(code)) tryNext(step, affiliation, joining);
+    else if (isRetryable(code) || mayMissReadmission(joining, detail)) tryNext(step, affiliation, joining);
     else endJoining(step, affiliation, joining, code, detail);
   }
   return true;
+}
+
+/** Returns true if another contact should be asked about a removal, because this sponsor's log may lack the readmission. */
+function mayMissReadmission({ contacts, next, rounds }: Joining, detail: Reason): boolean {
+  return codeOf(detail) === 'node-removed' && rounds === 0 && next < contacts.length;
 }
 
 /**

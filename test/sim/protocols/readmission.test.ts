@@ -82,6 +82,37 @@ describe('a node that the operators remove and readmit', () => {
     expect([height(), isBack()]).to.deep.equal([3, true]);
   });
 
+  it('R8.2-3: rejoins although its first seed has missed the readmission', () => {
+    const text = `
+scenario: stale-seed
+duration: 70s
+boards: true
+regions:
+  eu: { label: Europe, latitude: 51, longitude: 4 }
+clusters:
+  north:
+    region: eu
+    operators: { count: 1 }
+    nodes: { stale: { types: [gateway, index] }, hub: { types: [gateway, index] }, spare: { types: [gateway] } }
+    governance:
+      ballot: 3s
+      tellers: [north/hub-1]
+      tracks: { membership: { timelock: 2s } }
+      proposals:
+        - { at: 10s, name: out, track: membership, nodes: { north/spare-1: false } }
+        - { at: 30s, name: back, track: membership, nodes: { north/spare-1: true } }
+faults: [{ at: 25s, cut: { between: [north/stale, north/hub], only: ${GOVERNANCE} } }]
+`;
+    const world = new World(loadScenarioText(text, 'stale-seed.yaml'));
+    const [, hub, spare] = world.machines;
+    world.start();
+    world.run(30 * SECOND_US);
+    expect(spare.node.membership).to.equal(null);
+    world.run(70 * SECOND_US);
+    expect(spare.node.membership).not.to.equal(null);
+    expect(memberStateOf(hub.node, spare.peer)).to.equal(ALIVE);
+  });
+
   it('R8.2-3: rejoins if it has missed the decision that voids its certificate', () => {
     const { spare, runTo, height, isBack } = stage(54);
     runTo(80);
