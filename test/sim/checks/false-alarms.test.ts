@@ -66,6 +66,25 @@ pods: [{ in: france, people: 1, rate: 60/min, home: eu/fr, size: 1kB, from: 8s, 
     expect(pendingWith('requireAudits: true')).to.deep.equal([]);
   });
 
+  it('accept a fragile write if only a removed operator has attested the second host', () => {
+    const simulation = simulate(
+      load(`
+duration: 65s
+boards: true
+clusters:
+  france:
+    region: eu/fr
+    operators: { count: 3, threshold: 1 }
+    nodes:
+      hub: { types: [gateway, index], count: 3, trust: verified }
+      host: { types: [pod-host], count: 2, trust: verified, podStorage: 200MB }
+    governance: { ballot: 3s, timelock: 1s, proposals: [{ at: 20s, by: 2, remove: 1 }] }
+pods: [{ in: france, people: 2, rate: 4/s, home: eu/fr, size: 1kB, from: 45s, until: 60s, reads: 0% }]
+orders: [{ at: 12s, leave: france/host-2 }, { at: 50s, join: france/host-2 }]`),
+    );
+    expect(simulation.checker.breaches()).to.deep.equal([]);
+  });
+
   it('accept an audit that was stored just before a fork rolled back its auditor', () => {
     const scenario = load(`
 duration: 42s

@@ -5,6 +5,7 @@
 import type { Machine } from '../../../world/machine.ts';
 import type { OwnedPod, OwnedPolicy, PodRequest } from '../../../people/pods/owned-pod.ts';
 import type { World } from '../../../world/world.ts';
+import { mayLackAttestations } from '../../fault-model/attestations.ts';
 import { hadDiskTrouble } from '../../fault-model/history.ts';
 import { isHandingOver } from '../../fault-model/pod-hosts.ts';
 import { ceilingKnownTo, wasDemoted, hasFixedTrust, trustOf } from '../../trust/attested-trust.ts';
@@ -117,7 +118,8 @@ export function findEligibleHosts(
   const sizeBytes = neededLimitOf(world, pod);
   return others.filter((other) => {
     const { isUp, pauses, spec, peer, adversary } = other;
-    const isTrusted = Math.min(spec.claimedTrust, spec.attestedTrust) >= COMMUNITY;
+    const isTrusted =
+      Math.min(spec.claimedTrust, spec.attestedTrust) >= COMMUNITY && !mayLackAttestations(world, other);
     const { encryption, maxPodBytes } = spec.podStorage!;
     const isFit = isTrusted && allows(policy, spec.region) && encryption && maxPodBytes >= sizeBytes;
     const { reply, receivedUs } = viewOf(machine, peer);
