@@ -1,6 +1,7 @@
 /** Overdue debts between clusters, and the limit on service that follows them (R2-9). */
 import { NOTE_LIMITED, NOTE_REMINDED } from '../../schema/notes.ts';
 import type { Parameters } from '../../schema/parameters.ts';
+import { WALL_SKEW_BOUND_US } from '../../schema/request-spec.ts';
 import { because } from '../../wording/reason.ts';
 import { endOfMonth } from '../billing/calendar.ts';
 import { minorUnitOf } from '../billing/currencies.ts';
@@ -51,7 +52,7 @@ function findArrears(step: SettlementStep, held: AccountState): Arrears | null {
   // The debtor may not have a statement that is not yet on this bridge's disk.
   for (const statement of writing > 0 ? statements.slice(0, -1) : statements) {
     const micros = givenOf(statement) - takenOf(statement);
-    if (micros > 0) owed.push({ endUs: payableSinceUs(parameters, statement), micros });
+    if (micros > 0) owed.push({ endUs: payableSinceUs(statement, now.wallUs), micros });
     else ownDebt -= micros;
   }
   const given = listUnsettled(held).filter((crossing) => crossing.isLeft === isLeft);
@@ -86,9 +87,10 @@ function findCredits(
   return [{ endUs: -Infinity, micros: -before }, ...withdrawn];
 }
 
-/** A statement is issued in the month after its period. The bound keeps a debtor from postdating it. */
-function payableSinceUs(parameters: Parameters, { wallUs, issuedWallUs }: Statement): number {
-  return Math.min(Math.max(wallUs, issuedWallUs ?? 0), endOfMonth(parameters, wallUs + 1));
+/** The time to pay runs from the signing. A debtor could postdate that, so a date in the future does not count. */
+function payableSinceUs({ wallUs, issuedWallUs }: Statement, nowWallUs: number): number {
+  const isPlausible = issuedWallUs !== null && issuedWallUs <= nowWallUs + WALL_SKEW_BOUND_US;
+  return isPlausible ? Math.max(wallUs, issuedWallUs) : wallUs;
 }
 
 /**

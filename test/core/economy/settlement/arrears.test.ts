@@ -1,4 +1,5 @@
 import { expect } from 'chai';
+import type { Statement } from '../../../../core/economy/ledger/settlement-documents.ts';
 import { ENTRIES } from '../../../../core/economy/settlement/copies.ts';
 import { SETTLEMENT_PAGE, SETTLEMENT_STATUS } from '../../../../core/economy/settlement/messages.ts';
 import { DISK_FULL } from '../../../../core/schema/disk-conditions.ts';
@@ -52,6 +53,26 @@ describe('R2-9: debts between clusters', () => {
       expect(serves(0), 'a lifeline').to.equal(true);
       expect(trade.remit('spain', 'spain-1', 3)).to.equal('');
       expect(serves(), 'paid').to.equal(true);
+    });
+
+    const redate = (changes: (statement: Statement) => Partial<Statement>): void => {
+      for (const node of ALL) {
+        const held = trade.held(node, node.startsWith('spain') ? 'france' : 'spain')!;
+        held.statements = held.statements.map((one) => ({ ...one, ...changes(one) }));
+      }
+    };
+
+    it('fall due only after the time to pay, even if it was signed months late', () => {
+      const issuedWallUs = trade.rig.nowUs + trade.rig.wallOffsetUs;
+      redate(({ wallUs }) => ({ wallUs: wallUs - 3 * MONTH_US, issuedWallUs }));
+      trade.months(0.4);
+      expect(listDue()).to.deep.equal([null, null, null, null]);
+    });
+
+    it('fall due although the debtor has postdated it', () => {
+      redate(({ wallUs }) => ({ issuedWallUs: wallUs + 12 * MONTH_US }));
+      trade.months(1);
+      expect(listDue()).to.deep.equal([3, 3, 3, 3]);
     });
 
     it('are owed again at every bridge after a payment is reversed', () => {
