@@ -46,8 +46,11 @@ export class CrossingLog {
   onHandled(world: World, envelope: Envelope): void {
     if (envelope.kind !== ANSWER || tradesOf(world).length === 0) return;
     const owed = this.noteAnswer(world, envelope);
-    if (owed !== null)
-      this.received.set(`${envelope.to} ${requestOf(envelope)} ${envelope.body.cluster}`, owed);
+    const { from, to, body } = envelope;
+    const key = `${to} ${requestOf(envelope)} ${body.cluster}`;
+    if (owed !== null) this.received.set(key, owed);
+    // A restarted bridge has discarded the first answer, and its retry may be free.
+    else if (this.calls.has(`${to} ${from} ${requestOf(envelope)}`)) this.received.delete(key);
   }
 
   private noteCall({ machines, identities }: World, envelope: Envelope<typeof CROSS>): void {
