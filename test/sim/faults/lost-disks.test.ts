@@ -1,4 +1,5 @@
 import { expect } from 'chai';
+import { copyOn } from '../../../sim/invariants/support/stored-data.ts';
 import { loadScenario } from '../../../sim/run/load.ts';
 import type { ResolvedOrder } from '../../../sim/scenario/orders/resolved-orders.ts';
 import type { ResolvedFault } from '../../../sim/scenario/resolved.ts';
@@ -56,6 +57,21 @@ describe('hosts that lose their disks', () => {
     const judge = checker.invariants.find(({ name }) => name === 'deletion-true')!;
     expect(judge.checked).to.be.above(0);
     expect(judge.breaches.map(({ what }) => what)).to.deep.equal([]);
+  });
+
+  it('R6.2-2: erase a restored pod again once they can hear of its deletion', () => {
+    const nodes = ['france/host-1'];
+    const faults: ResolvedFault[] = [
+      { kind: 'restore', atUs: 20e6, untilUs: 40e6, nodes },
+      { kind: 'cut', atUs: 39e6, untilUs: 120e6, from: nodes, to: ['france'], bothWays: true },
+    ];
+    const orders: ResolvedOrder[] = [{ kind: 'deletePods', atUs: 25e6, pods: ['p1'] }];
+    const { checker, world } = simulate(podScenario({}, { faults, orders, durationUs: 200e6 }));
+    const judge = checker.invariants.find(({ name }) => name === 'deletion-true')!;
+    expect(judge.checked).to.be.above(0);
+    expect(judge.breaches.map(({ what }) => what)).to.deep.equal([]);
+    const [pod] = world.podOwners.pods;
+    expect(world.machines.filter((one) => copyOn(one, pod.id) !== null)).to.deep.equal([]);
   });
 
   it('R6.1-6: lose no writes after another host has left and rejoined', () => {

@@ -2,12 +2,12 @@ import { POD_DELETED, POD_FOUND } from '../../../../core/schema/kinds.ts';
 import type { Machine } from '../../../world/machine.ts';
 import type { OwnedPod } from '../../../people/pods/owned-pod.ts';
 import type { World } from '../../../world/world.ts';
-import { wasRolledBack, findExemptRole, hasLostData } from '../../fault-model/history.ts';
+import { wasRolledBack, findExemptRole, hadLinkFault, hasLostData } from '../../fault-model/history.ts';
 import { withinModel } from '../../fault-model/limits.ts';
 import { Guarantee, type Sent } from '../../support/invariant.ts';
 import { isQualified, mayBeRemoved } from '../support/removed-hosts.ts';
 import { nameOf } from '../../support/pod-policies.ts';
-import { chunksOf, hasCopy, hasKey } from '../../support/stored-data.ts';
+import { chunksOf, hasCopy, hasKey, podHostsOf } from '../../support/stored-data.ts';
 
 /** Lost writes or a restored backup can bring back erased data. A running host must erase it again within this time. */
 const AGAIN_US = 60_000_000;
@@ -94,10 +94,13 @@ export class DeletionCertificatesCheck extends Guarantee {
     else this.violateAlways(world, what);
   }
 
-  /** Returns how long a running host has held the deleted data. */
-  private staysFor(world: World, { index, startCount, isUp }: Machine, remains: string): number {
-    const key = `${index} ${startCount} ${remains}`;
-    if (!isUp) return 0;
+  /** Returns how long a running host has held the deleted data, since it was last cut off from all other hosts. */
+  private staysFor(world: World, machine: Machine, remains: string): number {
+    const key = `${machine.index} ${machine.startCount} ${remains}`;
+    if (!machine.isUp) return 0;
+    const others = podHostsOf(world, machine.cluster).filter((host) => host !== machine);
+    if (others.length > 0 && others.every((host) => hadLinkFault(world, host, machine, world.nowUs)))
+      this.since.delete(key);
     const sinceUs = this.since.get(key) ?? world.nowUs;
     this.since.set(key, sinceUs);
     return world.nowUs - sinceUs;
