@@ -6,6 +6,7 @@ import type { World } from '../../../world/world.ts';
 import { hadDiskTrouble } from '../../fault-model/history.ts';
 import { losesMessages } from '../../fault-model/impediments.ts';
 import { NEWS_US, onceSettled } from '../../fault-model/limits.ts';
+import { mayExceedPodLimit } from '../../fault-model/pod-hosts.ts';
 import { isInService, isSettled } from '../../fault-model/settled.ts';
 import { CANCELLED } from '../../support/constants.ts';
 import { Guarantee, OK, type Sent } from '../../support/invariant.ts';
@@ -24,6 +25,8 @@ const REQUEST_LIMITS: readonly unknown[] = [
   'key-request-limit',
   'pod-request-displaced',
 ];
+/** Every host stores every pod's policy, so these limits are the cluster's. `pod-limits` judges them. */
+const POD_LIMITS: readonly unknown[] = ['pod-limit', 'owner-pod-share'];
 
 /**
  * Checks that a degraded pod host is no worse than a dead one (R3-9). An owner's write is due if it would be due in a
@@ -41,14 +44,18 @@ export class DegradedHostsCheck extends Guarantee {
   /** The nodes whose start a full or stalled disk is holding up, and when each cluster last had one. */
   private readonly starting = new Set<Machine>();
   private readonly startingUs = new Map<number, number>();
-  /** The writes that met a limit on open requests which is low enough to be reached. */
+  /** The writes that met a limit on open requests or on pods which is low enough to be reached. */
   private readonly crowded = new WeakSet<PodRequest>();
 
   override onSent(world: World, envelope: Sent<DegradedHostsCheck>): void {
-    if (!REQUEST_LIMITS.includes(codeOf(envelope.body.detail))) return;
+    const code = codeOf(envelope.body.detail);
+    if (!REQUEST_LIMITS.includes(code) && !POD_LIMITS.includes(code)) return;
     const request = world.podOwners.requestOf(envelope);
-    if (request !== null && parameterRangesOf(world)[0].maxPodRequests <= FEW_REQUESTS)
-      this.crowded.add(request);
+    if (request === null) return;
+    const mayBeReached = POD_LIMITS.includes(code)
+      ? mayExceedPodLimit(world, request.pod, podHostsOf(world, world.podOwners.clusterOf(request.person)))
+      : parameterRangesOf(world)[0].maxPodRequests <= FEW_REQUESTS;
+    if (mayBeReached) this.crowded.add(request);
   }
 
   override onTick(world: World): void {
