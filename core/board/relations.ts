@@ -68,6 +68,16 @@ export function relationsOf(board: Board): Relation[] {
   });
 }
 
+/** Returns true if a cluster may send its report. A restore can lose a partner whose peering the operators then resubmit. */
+export function knowsCluster({ partners, complete }: Board, genesis: string): boolean {
+  return (
+    partners.has(genesis) ||
+    complete.some(({ terms }) =>
+      terms.peerings.some(({ left, right }) => [left.genesis, right.genesis].includes(genesis)),
+    )
+  );
+}
+
 export function currentRecordOf({ report: { record }, removed }: Partner): ClusterRecord {
   return { ...record, bridges: record.bridges.filter(({ peer }) => !removed.includes(peer)) };
 }

@@ -6,7 +6,7 @@ import { fieldsOf, fromJson } from '../base/json-shape.ts';
 import { documentsToJson, readDocuments } from '../folder/documents.ts';
 import { describeDecisions } from '../http/cluster/decisions-http.ts';
 import { findUsable, formatInvitation, issue, parseInvitation } from './invitations.ts';
-import { currentRecordOf } from '../../core/board/relations.ts';
+import { currentRecordOf, knowsCluster } from '../../core/board/relations.ts';
 import { findLongerLog } from '../../core/board/lost-decisions.ts';
 import { RefusedReport } from '../../core/board/reports.ts';
 import type { BoardReplica } from './board-replica.ts';
@@ -185,7 +185,7 @@ export async function report(replica: BoardReplica, body: Fields, id: string): P
   let genesis: string;
   try {
     genesis = partners.receive(body['report'], (sender) => {
-      if (!board.partners.has(sender) && invitation?.usedBy !== '')
+      if (!knowsCluster(board, sender) && invitation?.usedBy !== '')
         throw new ClusterError('this cluster does not know yours; ask for an invitation to peer');
     });
   } catch (error) {

@@ -15,8 +15,10 @@ function agreementOf(node: Node, { account }: AccountState): Agreement | undefin
   return node.bridge!.agreements.held.get(counterpartyOf(node, account));
 }
 
+/** A pilot can forget a partner altogether. Nothing is then left to compare with. */
 export function isComplete(node: Node, held: AccountState): boolean {
-  return isCaughtUp(held) || held.finalVersion === agreementOf(node, held)?.peering.version;
+  const agreement = agreementOf(node, held);
+  return agreement === undefined || isCaughtUp(held) || held.finalVersion === agreement.peering.version;
 }
 
 /** Records that the account is final, if its peering has ended and its last entries are in a statement. */

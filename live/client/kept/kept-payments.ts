@@ -36,6 +36,10 @@ export async function resubmitPayments(
   const ids = new LiveIds([]);
   const kept = lines.map((entry) => fromJson(remittanceShape, entry, ids, PAYMENTS_FILE));
   const { settlements } = await readSettlements(bridges, identity);
+  if (kept.some((remittance) => !settlements.some((account) => keyOf(account) === keyOf(remittance))))
+    warn(
+      "your key folder has payments from another cluster for an account that the bridges lack, so the books omit them. The account returns when that cluster's bridge connects",
+    );
   let count = 0;
   for (const account of settlements) {
     const known = new Set(account.payments.map((payment) => keyOfPayment(ids, payment)));

@@ -16,6 +16,7 @@ import {
   type BoardContents,
   type Report,
 } from '../../../core/board/shapes.ts';
+import { knowsCluster } from '../../../core/board/relations.ts';
 import { isListedBridge, validCertificateOf } from '../../../core/board/supply.ts';
 import { CALL_TIMEOUT_US, type Round } from '../../../core/board/sync-plan.ts';
 import { DOCUMENTS } from '../../../core/documents/documents.ts';
@@ -211,7 +212,7 @@ function receive({ open, from, to, message }: Flight, nowUs: number): Message | 
         to.join(to.translate(certificateShape, message.certificate));
       return true;
     case 'report':
-      if (!isStarted(node) || !isListedBridge(board, node.self) || !board.partners.has(from.board.genesis))
+      if (!isStarted(node) || !isListedBridge(board, node.self) || !knowsCluster(board, from.board.genesis))
         return false;
       if (!board.tryReport(to.translate(reportShape, message.report))) {
         const decisions = findLostLog(board, to.translate(reportShape, message.report));

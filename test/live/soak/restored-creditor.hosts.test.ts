@@ -1,3 +1,4 @@
+import { cpSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect } from 'chai';
 import { describeLong } from '../../support/long.ts';
@@ -27,6 +28,8 @@ describeLong('R2-9: a creditor that is restored after its peering has ended', fu
     const cluster = await hosts.form('lab', [host], { operators: 2 });
     [bea, bob] = cluster.keys as [string, string];
     lab = new RestoredHost(hosts.root, host, cluster.keys);
+    await lab.backUp();
+    cpSync(join(hosts.root, `backups-${host.name}`), join(hosts.root, 'first-backup'), { recursive: true });
     await peer(town, cluster, '--import', 'lab/chat', '--price', '1EUR');
     await eventually('the tariff', () => lab.operate(bea, 'ledger', 'tariff', '--fixed', '0EUR'));
     await lab.backUp();
@@ -73,5 +76,17 @@ describeLong('R2-9: a creditor that is restored after its peering has ended', fu
     await lab.host.stop();
     await lab.host.start().until(true);
     await eventually('the complete figures', async () => (await report(bob)).incomplete === null);
+  });
+
+  it('recovers the account from a backup that is older than the peering', async () => {
+    cpSync(join(hosts.root, 'first-backup'), join(hosts.root, `backups-${lab.host.name}`), {
+      recursive: true,
+    });
+    await lab.loseAndRestore();
+    for (const key of [bob, bea]) await lab.operate(key, 'ledger', 'accounts');
+    await lab.untilOpen();
+    expect((await settle(bea)).output.replaceAll(/\s+/g, ' ')).to.contain('an account that the bridges lack');
+    await debtor.start().until(true);
+    await eventually('the account', async () => (await receivedBy(bea)) === 8, 120_000);
   });
 });
