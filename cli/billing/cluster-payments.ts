@@ -26,6 +26,8 @@ export interface TypedPayment extends BankLine {
 
 /** One operator may enter the bank's date for a transfer, and another the day on which they saw it. */
 const SAME_TRANSFER_US = 7 * 24 * HOUR_US;
+/** A possible repeat is shown for this long, which covers a treasurer's quarterly review. */
+const RECENT_US = 100 * 24 * HOUR_US;
 
 function listReceived({ payments, isLeft }: Account, micros: number): Payment[] {
   return payments.filter((one) => one.isToLeft === isLeft && !one.isReversal && one.micros === micros);
@@ -33,6 +35,21 @@ function listReceived({ payments, isLeft }: Account, micros: number): Payment[] 
 
 function hasReference({ reference }: BankLine, typed: BankLine): boolean {
   return foldReference(reference) === foldReference(typed.reference);
+}
+
+/** Returns recent pairs of received payments that may be one transfer, which two operators have entered differently. */
+export function findPossibleRepeats(
+  { payments, isLeft }: Pick<Account, 'payments' | 'isLeft'>,
+  nowUs: number,
+): [Payment, Payment][] {
+  const received = listStanding(payments).filter(({ isToLeft }) => isToLeft === isLeft);
+  return received.flatMap((second, i) => {
+    if (nowUs - second.enteredWallUs > RECENT_US) return [];
+    const isAlike = ({ micros, wallUs }: Payment): boolean =>
+      micros === second.micros && Math.abs(wallUs - second.wallUs) <= SAME_TRANSFER_US;
+    const first = received.slice(0, i).findLast(isAlike);
+    return first === undefined ? [] : [[first, second]];
+  });
 }
 
 /** Returns the payment to record. Throws UsageError if it is already recorded. */

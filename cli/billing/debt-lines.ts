@@ -3,6 +3,7 @@ import { listStanding, type Payment } from '../../core/economy/settlement/paymen
 import { formatAmount } from '../../live/client/amount-text.ts';
 import type { EntryReport, SettlementReport } from '../../live/http/economy/settlement-report.ts';
 import { formatTime } from '../governance/format.ts';
+import { findPossibleRepeats } from './cluster-payments.ts';
 import { escapeControls, printLine } from '../terminal/lines.ts';
 
 export function describeBalance({ cluster, currency, outstandingMicros }: SettlementReport): string {
@@ -25,6 +26,12 @@ export function printAccount(report: SettlementReport, nowUs: number): void {
   if (last !== undefined) {
     const note = last.reference === '' ? '' : ` (${escapeControls(last.reference)})`;
     printLine(`  ${payerOf(report, last)} paid last at ${formatTime(last.wallUs, nowUs)}${note}`);
+  }
+  for (const [first, second] of findPossibleRepeats(report, nowUs)) {
+    const references = [first, second].map(({ reference }) => `"${escapeControls(reference)}"`).join(' and ');
+    printLine(
+      `  the payments ${references} of ${amountOf(first.micros)} both count; if they are one transfer, undo one with --reverse`,
+    );
   }
   if (disputed.givenMicros > 0)
     printLine(

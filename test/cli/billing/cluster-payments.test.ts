@@ -1,6 +1,7 @@
 import { expect } from 'chai';
 import {
   describeOverpayment,
+  findPossibleRepeats,
   planPayment,
   planReversal,
   type TypedPayment,
@@ -55,6 +56,20 @@ describe('a payment from another cluster', () => {
     expect(() => pay(5, 'caf\u00e9 31', 3), 'with a slightly different date').to.throw(/already entered/);
     expect(() => pay(5, 'Cafe\u0301  31 '), 'retyped').to.throw(/already entered/);
     expect(() => pay(7, ''), 'without a reference').to.throw(/already entered/);
+  });
+
+  it('is pointed out if another of the same week has its amount, until one is reversed', () => {
+    const listRepeats = (): string[][] =>
+      findPossibleRepeats({ payments, isLeft: true }, 0).map((pair) =>
+        pair.map(({ reference }) => reference),
+      );
+    pay(5, 'r3', 1);
+    pay(6, 'other amount', 2);
+    pay(5, 'bank 3', 3);
+    pay(5, 'next month', 31);
+    expect(listRepeats()).to.deep.equal([['r3', 'bank 3']]);
+    reverse(5, 'bank 3');
+    expect(listRepeats()).to.deep.equal([]);
   });
 
   it('is a new one with another amount, reference or stated date', () => {
