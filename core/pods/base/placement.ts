@@ -191,12 +191,21 @@ export function holdersFor(node: Node, { peerHosts }: PodHost, entry: PodEntry, 
   return desiredHolders(node, peerHosts, now, entry.pod, rule, ({ peer }) => isIdle(node, entry, now, peer));
 }
 
-/** Returns the hosts to send a receipt to: the other holders, plus the next host if none can store it (R6.2-4). */
-export function receiptHoldersFor(node: Node, pods: PodHost, entry: PodEntry, now: Now): PlacementHost[] {
+/**
+ * Returns the hosts to send a receipt to: the other holders, plus the next host if none can store it (R6.2-4).
+ * `revision` is the one that added the receipt. A host that declined it counts as unable even if the pod has changed.
+ */
+export function receiptHoldersFor(
+  node: Node,
+  pods: PodHost,
+  entry: PodEntry,
+  now: Now,
+  revision: number,
+): PlacementHost[] {
   const { peerHosts } = pods;
   const others = holdersFor(node, pods, entry, now).filter(({ peer }) => peer !== node.self);
   const rule = replicaRuleOf(entry);
-  const isAble = ({ peer }: PlacementHost): boolean => mayConfirm(node, entry, peer, entry.revision);
+  const isAble = ({ peer }: PlacementHost): boolean => mayConfirm(node, entry, peer, revision);
   if (rule === null || others.some(isAble)) return others;
   const next = eligibleHosts(node, peerHosts, now, entry.pod, rule).find(
     (place) => place.peer !== node.self && isAble(place) && isPresent(node, peerHosts, now, place.peer),

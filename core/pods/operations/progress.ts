@@ -151,7 +151,7 @@ export function probeSecondHosts(
 function finishUse(step: Step, pods: PodHost, operation: Operation, entry: PodEntry): void {
   const { node, now } = step;
   if (operation.revision === 0) return;
-  const others = receiptHoldersFor(node, pods, entry, now);
+  const others = receiptHoldersFor(node, pods, entry, now, operation.revision);
   const isSafe = others.some(({ peer }) => (entry.others.get(peer)?.revision ?? 0) >= operation.revision);
   if (!isSafe && others.some(({ peer }) => mayConfirm(node, entry, peer, operation.revision))) return;
   // Authorise the read again, because consent may have changed during the writes.

@@ -74,11 +74,14 @@ export function pushEntry(
     (hasDeclined(place) ? 0 : 1 + Number(isTrusted(place)));
   const byPriority = (left: PlacementHost, right: PlacementHost): number =>
     priorityOf(right) - priorityOf(left);
-  const isUsed = pods.works.entries().some(({ pod, what }) => pod === entry.pod && what === READING);
+  const reads = pods.works.entries().filter(({ pod, what }) => pod === entry.pod && what === READING);
+  const isUsed = reads.length > 0;
+  // The oldest waiting read chooses the hosts. A read has no revision until its receipt is on disk.
+  const receiptRevision = Math.min(...reads.map(({ revision }) => revision || entry.revision));
   const targets =
     byWallUs === 0
       ? (isUsed
-          ? receiptHoldersFor(node, pods, entry, now)
+          ? receiptHoldersFor(node, pods, entry, now, receiptRevision)
           : withKeyHolders(step, pods, entry, holders ?? holdersFor(node, pods, entry, now))
         ).filter(isAway)
       : eligibleHosts(node, pods.peerHosts, now, entry.pod, rule)

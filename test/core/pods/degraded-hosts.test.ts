@@ -4,11 +4,13 @@ import { DISK_FAILED, DISK_FULL } from '../../../core/schema/disk-conditions.ts'
 import * as kinds from '../../../core/schema/kinds.ts';
 import type { DataLocationPolicy } from '../../../core/schema/location-policy.ts';
 import { NOT_READY, OVERLOADED, UNKNOWN_OUTCOME } from '../../../core/schema/outcomes.ts';
+import { KEPT, UNABLE } from '../../../core/schema/pod-records.ts';
 import { codeOf } from '../../../core/wording/reason.ts';
 import { rankHosts } from '../../../core/pods/base/placement.ts';
 import {
   download,
   fileOf,
+  look,
   MIB,
   refusalIn,
   setStorage,
@@ -122,6 +124,33 @@ describe('R3-9: a pod host whose disk fails later', () => {
       expect(download(ben, { owner: ann, permission, waitUs: WAIT_US })).to.deep.equal([['one']]);
     });
   }
+
+  it('is replaced as the holder of a receipt even if the pod changes before it declines', () => {
+    const { rig, ann, home, hosts } = start(4);
+    ann.write(home, 'one');
+    rig.advance(10 * SECOND_US);
+    failWrites(rig, hosts.slice(1, 3), DISK_FULL);
+    const ben = new PodOwner(rig, 'ben');
+    const read = { owner: ann, permission: signConsent(rig.cast, ann.peer, 1, ben.peer), waitUs: 0 };
+    const declined: Envelope[] = [];
+    rig.drops = (envelope) =>
+      envelope.kind === kinds.POD_KEPT && envelope.body.keeping === UNABLE && declined.push(envelope) > 0;
+    look(ben, read);
+    look(ben, read);
+    rig.drops = () => false;
+    const sentBefore = rig.sent.length;
+    for (const envelope of declined) rig.deliver(envelope);
+    rig.advance(3 * SECOND_US);
+
+    const sent = rig.sent.slice(sentBefore);
+    const keptAt = sent.findIndex(
+      ({ kind, from, body }) =>
+        kind === kinds.POD_KEPT && from === rig.peer(hosts[3]) && body.keeping === KEPT,
+    );
+    expect(keptAt).to.be.at.least(0);
+    expect(sent.findIndex(({ kind }) => kind === kinds.POD_FOUND)).to.be.above(keptAt);
+    expect(rig.mail.filter(({ kind }) => kind === kinds.POD_FOUND)).to.have.length(2);
+  });
 
   it('R3-9: restarts an upload on the next host', () => {
     const { rig, ann, home, hosts } = start(3);
