@@ -91,7 +91,7 @@ export class SyncPlan {
     const periodUs = hasAddress(board.cards.get(self) ?? config) ? PERIOD_US : OUTBOUND_PERIOD_US;
     const inputs = `${board.revision} ${node.membership?.table.liveCount} ${config.genesis.operators.join()}`;
     plan({ route: 'sync', partner: '', periodUs }, inputs, (isChanged) =>
-      sample(replica, liveContactsOf(board, node), isChanged ? FANOUT : 1),
+      isChanged ? chooseInformed(replica, node) : sample(replica, liveContactsOf(board, node), 1),
     );
 
     for (const contact of listWitnessContacts(board, node))
@@ -124,6 +124,17 @@ export class SyncPlan {
     timer.dueUs = monoUs + (isDone ? periodUs : timer.retryUs);
     timer.retryUs = isDone ? SECOND_US : Math.min(periodUs, PERIOD_US, 1.5 * timer.retryUs);
   }
+}
+
+/**
+ * Returns the members to tell of a change. Gossip can miss one until its next exchange. A partner's report reaches only one
+ * bridge, and the others would refuse that partner's new bridges and prices meanwhile, so a bridge tells all of them.
+ */
+function chooseInformed(replica: Replica, node: Node): Contact[] {
+  const { board } = replica;
+  const contacts = liveContactsOf(board, node);
+  const bridges = node.bridge === null ? [] : contacts.filter(({ peer }) => isListedBridge(board, peer));
+  return [...new Set([...sample(replica, contacts, FANOUT), ...bridges])];
 }
 
 /**
