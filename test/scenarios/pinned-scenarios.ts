@@ -42,7 +42,7 @@ export const PINNED: Readonly<Record<string, { digest: string; verdict: string }
   'rolling-restart.yaml': { digest: 'f9de0c8afd3fd974', verdict: 'pass' },
   'seat-recalled.yaml': { digest: 'b00369771342286f', verdict: 'pass' },
   'serving.yaml': { digest: 'baa95ee5d1c7dafc', verdict: 'pass' },
-  'signed-boards.yaml': { digest: 'c4a7e0044b0242ef', verdict: 'pass' },
+  'signed-boards.yaml': { digest: '5e0d01ce03d7409a', verdict: 'pass' },
   'slow-bridge.yaml': { digest: 'de031773c353ad22', verdict: 'pass' },
   'small-world.yaml': { digest: 'd435767f74136596', verdict: 'pass' },
   'streaming.yaml': { digest: '1bac959939520df2', verdict: 'pass' },
