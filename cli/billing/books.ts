@@ -16,12 +16,18 @@ import { CallFailed } from '../../live/client/caller.ts';
 import { currencyOf, namesOf, readLedger, type LedgerReport } from '../../live/client/ledger-client.ts';
 import { readTransfers, type Transfer, type Transfers } from '../../live/client/settlement-client.ts';
 import { BYTE_ORDER_MARK, csvOf } from '../../formats/csv-writer.ts';
-import { ClusterClient, readerIdentityOf, type ClusterOptions } from '../connection/cluster-client.ts';
+import {
+  ClusterClient,
+  keyFolder,
+  readerIdentityOf,
+  type ClusterOptions,
+} from '../connection/cluster-client.ts';
 import { formatTime } from '../governance/format.ts';
 import { alignColumns, COLUMNS, printError, escapeControls, printLine } from '../terminal/lines.ts';
 import { checkOutput, writeOutput } from '../terminal/files.ts';
 import { labelOf } from './account-names.ts';
 import { CHECK_BRIDGE, warnIfIncomplete } from './incomplete.ts';
+import { findPause } from './incomplete-books.ts';
 import { describePrices } from './prices.ts';
 import { EXIT_TEMPORARY_FAILURE, UsageError } from '../terminal/usage.ts';
 import { isoTime, printJson, type JsonOption } from '../terminal/json.ts';
@@ -44,7 +50,7 @@ export async function showBooks(options: BooksOptions): Promise<number> {
   for (const file of [...files, priceFile ?? []].flat()) checkOutput(file, force);
   const ids = new LiveIds([]);
   const at = new ClusterClient(options);
-  const { log } = await at.read(ids);
+  const { url, log } = await at.read(ids);
   const reader = readerIdentityOf(options, log.genesis.cluster);
   const ledger = await readLedger(at.nodesOf('gateway'), reader, ids);
   const { records, bills, billing, wallUs } = ledger;
@@ -85,8 +91,13 @@ export async function showBooks(options: BooksOptions): Promise<number> {
     printLine(
       `${counted(books!.transactions.length, 'transaction')} written to ${journal}, and account balances to ${accounts}`,
     );
-    // The files cannot carry the warning, so a script must learn of it from the exit code.
-    return transfersGap === null ? 0 : EXIT_TEMPORARY_FAILURE;
+    const pause = await findPause({ url, log, ids, folder: keyFolder(options, ledger.cluster) });
+    if (pause !== null)
+      printError(
+        `The books may be incomplete: ${escapeControls(pause.missing)} must still resubmit after a restore.`,
+      );
+    // The files cannot carry a warning, so a script must learn of it from the exit code.
+    return (ledger.incomplete ?? transfersGap ?? pause) === null ? 0 : EXIT_TEMPORARY_FAILURE;
   }
   if (options.json) {
     printJson(booksToJson({ ...ledger, incomplete: ledger.incomplete ?? transfersGap }, books));

@@ -17,8 +17,7 @@ import { confirmDestruction, type YesOption } from '../terminal/confirm.ts';
 import { describeOverpayment, planPayment, planReversal } from './cluster-payments.ts';
 import { describeBalance, printAccount } from './debt-lines.ts';
 import { CHECK_BRIDGE, warnIfIncomplete } from './incomplete.ts';
-import { requireCompleteBooks } from './incomplete-books.ts';
-import { withLedger } from './ledger-entry.ts';
+import { requireUnpausedBooks } from './incomplete-books.ts';
 import { formatTime } from '../governance/format.ts';
 import { escapeControls, printLine } from '../terminal/lines.ts';
 import { UsageError } from '../terminal/usage.ts';
@@ -42,7 +41,7 @@ export async function settleDebts(
   if (amount !== undefined) refuseJson(options, 'an amount');
   const at = new ClusterClient(options);
   const ids = new LiveIds([]);
-  const { log } = await at.read(ids);
+  const { url, log } = await at.read(ids);
   const own = log.genesis.cluster;
   const folder = keyFolder(options, own);
   const identity = readIdentity(folder);
@@ -64,10 +63,10 @@ export async function settleDebts(
   }
   if (amount === undefined) {
     printLine(`Debts between ${escapeControls(own)} and its peers at ${formatTime(wallUs)}`);
-    if (settlements.length === 0)
+    warnIfIncomplete(report, 'The figures', CHECK_BRIDGE);
+    if (settlements.length === 0 && report.incomplete === null)
       printLine('There are no debts on record. They arise only from usage under a peering with a price.');
     for (const one of settlements) printAccount(one, wallUs);
-    warnIfIncomplete(report, 'The figures', CHECK_BRIDGE);
     return 0;
   }
   // Two clusters have one account for each currency that their peerings have used.
@@ -79,7 +78,7 @@ export async function settleDebts(
   const isReversal = options.reverse === true;
   warnIfIncomplete(report, 'The figures', CHECK_BRIDGE);
   const payment = (isReversal ? planReversal : planPayment)(settlement, typed, wallUs);
-  if (!isReversal) await withLedger(options, (session) => requireCompleteBooks(session, { kind: 'payment' }));
+  if (!isReversal) await requireUnpausedBooks({ url, log, ids, folder });
   const overpayment = isReversal ? null : describeOverpayment(settlement, micros);
   if (overpayment !== null) await confirmDestruction({ description: [overpayment], yes: options.yes });
   const terms = termsOfPayment(settlement, payment);

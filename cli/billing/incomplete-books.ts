@@ -3,7 +3,9 @@
  * a treasurer would enter a payment again, or pay out a refund twice. `watershed ledger resume` ends the pause.
  */
 import type { LedgerDocument } from '../../core/economy/ledger/documents.ts';
-import { CallFailed, readFrom } from '../../live/client/caller.ts';
+import { genesisHash } from '../../core/trust/genesis.ts';
+import { readIdentity } from '../../live/base/identity.ts';
+import { Caller, CallFailed, readFrom } from '../../live/client/caller.ts';
 import { readKeptState, updateKeptState } from '../../live/client/kept/completeness.ts';
 import { isMoneyEntry } from '../../live/client/kept/kept-repeats.ts';
 import { checkResubmission } from '../../live/client/resubmission.ts';
@@ -20,14 +22,26 @@ interface Pause {
   readonly missing: string;
 }
 
+/** A cluster's books, as one operator reaches them through the node at `url`. */
+interface OperatorsBooks extends Pick<Session, 'log' | 'ids' | 'folder'> {
+  readonly url: string;
+}
+
 /** Returns null unless the books are paused for this key folder. A closed cluster refuses entries by itself. */
-async function findPause({ caller, log, ledger, ids, folder }: Session): Promise<Pause | null> {
-  if (!(await readFrom(caller.url, '/v1/node'))['rollback']) return null;
-  const { rollback, missing } = await checkResubmission(caller, []);
+export async function findPause({ url, log, ids, folder }: OperatorsBooks): Promise<Pause | null> {
+  if (!(await readFrom(url, '/v1/node'))['rollback']) return null;
+  const caller = await Caller.open(url, readIdentity(folder), ids);
+  const { rollback, missing } = await checkResubmission(caller, []).finally(() => caller.close());
   if (rollback?.state !== 'open' || missing.length === 0) return null;
-  if (readKeptState(folder, ledger.genesis).resumedWallUs === rollback.wallUs) return null;
+  if (readKeptState(folder, genesisHash(ids, log.genesis)).resumedWallUs === rollback.wallUs) return null;
   const names = missing.map((id) => log.callOperator(ids.peerOf(id)));
   return { rollbackWallUs: rollback.wallUs, missing: names.join(', ') };
+}
+
+/** Throws if the books are paused. */
+export async function requireUnpausedBooks(books: OperatorsBooks): Promise<void> {
+  const pause = await findPause(books);
+  if (pause !== null) throw refusal(pause.missing, 'watershed ledger resume');
 }
 
 /** Throws if an entry of this kind moves money, and the books are paused. */
@@ -35,8 +49,7 @@ export async function requireCompleteBooks(
   session: Session,
   entry: Pick<LedgerDocument, 'kind'>,
 ): Promise<void> {
-  const pause = isMoneyEntry(entry) ? await findPause(session) : null;
-  if (pause !== null) throw refusal(pause.missing, 'watershed ledger resume');
+  if (isMoneyEntry(entry)) await requireUnpausedBooks({ ...session, url: session.caller.url });
 }
 
 /** Like `requireCompleteBooks`, for a command that reaches a node through its folder. */
@@ -55,7 +68,7 @@ function refusal(missing: string, remedy: string): CallFailed {
 
 export function resumeBooks(options: ClusterOptions & YesOption): Promise<number> {
   return withLedger(options, async (session) => {
-    const pause = await findPause(session);
+    const pause = await findPause({ ...session, url: session.caller.url });
     if (pause === null) return printLine('The books are not paused, so nothing has changed.');
     const description = [
       `The books lack the entries that only ${pause.missing} can resubmit, so balances may be wrong.`,

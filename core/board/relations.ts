@@ -68,14 +68,25 @@ export function relationsOf(board: Board): Relation[] {
   });
 }
 
-/** Returns true if a cluster may send its report. A restore can lose a partner whose peering the operators then resubmit. */
-export function knowsCluster({ partners, complete }: Board, genesis: string): boolean {
-  return (
-    partners.has(genesis) ||
-    complete.some(({ terms }) =>
-      terms.peerings.some(({ left, right }) => [left.genesis, right.genesis].includes(genesis)),
-    )
-  );
+interface LostPartner {
+  readonly genesis: string;
+  readonly cluster: string;
+  readonly isPriced: boolean;
+}
+
+/** Returns the other side of each signed peering whose partner the board lacks. Operators resubmit those after a restore. */
+export function listLostPartners(board: Board): LostPartner[] {
+  return board.complete
+    .flatMap(({ terms }) => terms.peerings)
+    .flatMap(({ left, right, price }) => {
+      const { genesis, cluster } = left.genesis === board.genesis ? right : left;
+      return board.partners.has(genesis) ? [] : [{ genesis, cluster, isPriced: Boolean(price) }];
+    });
+}
+
+/** Returns true if a cluster may send its report without an invitation. */
+export function knowsCluster(board: Board, genesis: string): boolean {
+  return board.partners.has(genesis) || listLostPartners(board).some((lost) => lost.genesis === genesis);
 }
 
 export function currentRecordOf({ report: { record }, removed }: Partner): ClusterRecord {

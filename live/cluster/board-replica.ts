@@ -6,6 +6,7 @@ import { DOCUMENTS, type SuppliedDocuments } from '../../core/documents/document
 import { expectBody, type Payload } from '../../core/kernel/payload.ts';
 import type { Join } from '../../core/membership/affiliation-bodies.ts';
 import { certificateOf, isDeparting } from '../../core/membership/affiliation.ts';
+import { listLostPartners } from '../../core/board/relations.ts';
 import { isStarted } from '../../core/membership/members.ts';
 import type { Certificate, Seed } from '../../core/schema/admission-documents.ts';
 import { JOIN, JOINED, LEAVE, LEFT, REFUSED } from '../../core/schema/kinds.ts';
@@ -264,6 +265,9 @@ export class BoardReplica {
     board.prune();
     this.updateCard();
     live.departed = departedOf(board.contents);
+    // A pilot forgets a partner on purpose, when its scenario drops that cluster.
+    const lost = live.config.launch === undefined ? listLostPartners(board) : [];
+    live.lostTradingPartners = lost.filter(({ isPriced }) => isPriced).map(({ cluster }) => cluster);
     const supplied = (this.supplied = suppliedDocumentsOf(board, node.given));
     // A node that has never been a member must join through a sponsor, which checks its address.
     const certificate = certificateOf(node) === null ? null : supplied.certificate;

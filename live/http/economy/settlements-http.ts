@@ -51,7 +51,8 @@ function describeCatchUp(live: LiveNode): string | null {
   const { node } = live.driver;
   const names = listAccounts(live)
     .filter((held) => !isComplete(node, held))
-    .map(({ account }) => counterpartyName(node, account));
+    .map(({ account }) => counterpartyName(node, account))
+    .concat(live.lostTradingPartners);
   if (names.length === 0) return null;
   return `${live.config.name} has not yet compared its records with ${[...new Set(names)].join(', ')} since it started`;
 }

@@ -78,6 +78,7 @@ describe('R6.1-14: the books of a restored cluster, while the operators who have
       expect(code, output).to.equal(1);
       expect(output).to.contain('watershed ledger resume');
     }
+    expect((await attempt(ann, '--csv', join(hosts.root, 'books.csv'))).code).to.equal(75);
     expect((await attempt(ann, 'resume')).code).to.equal(64);
     expect(await look(ann)).to.deep.equal({ balance: 64, asked: [] });
     await ledger(ann, 'resume', '--yes');

@@ -86,6 +86,7 @@ describeLong('R2-9: a creditor that is restored after its peering has ended', fu
     for (const key of [bob, bea]) await lab.operate(key, 'ledger', 'accounts');
     await lab.untilOpen();
     expect((await settle(bea)).output.replaceAll(/\s+/g, ' ')).to.contain('an account that the bridges lack');
+    await eventually('the lost partner', async () => /with town/.test((await report(bea)).incomplete));
     await debtor.start().until(true);
     await eventually('the account', async () => (await receivedBy(bea)) === 8, 120_000);
   });
