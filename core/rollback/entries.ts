@@ -58,7 +58,10 @@ export function releaseEntries(step: RollbackStep): void {
 function applyEntry(step: RollbackStep, document: LedgerDocument, isAwaited: boolean): Reason | null {
   return acceptDocument(new Step(ledger, step), document, (node, wallUs) => {
     const status = rollbackStatusOf(node);
-    if (status === null || dateOf(document) > status.wallUs) return findEntryError(node, wallUs, document);
+    // A tariff's date is only the latest at which it may have been announced, and that can pass while the cluster is closed.
+    const mayBeEarlier = isAwaited && document.kind === 'tariff';
+    if (status === null || (dateOf(document) > status.wallUs && !mayBeEarlier))
+      return findEntryError(node, wallUs, document);
     // An entry from before a rollback was checked against the clock and the operators of its time, as a gossiped one was.
     if (needsFreshSignature(node, document)) return because('needs-fresh-signature');
     return findSignatureError(node, document, isAwaited ? status.firstTerm : presentTermOf(node));

@@ -9,6 +9,7 @@ import { UNKNOWN_OUTCOME } from '../../../core/schema/outcomes.ts';
 import { PodOwner, signConsent, signPolicy } from '../../support/pods.ts';
 import { itProperty } from '../../support/property.ts';
 import { envelopeOf, SECOND_US } from '../../support/rig.ts';
+import { tariffOf } from '../economy/fixtures.ts';
 import { DAY_US, HOSTS, MeasuredCluster, OPERATORS, outcomeOf } from '../economy/measured-cluster.ts';
 import { backUp, reopen, resubmit, sendEntries, state, stateOf } from './restores.ts';
 
@@ -238,6 +239,22 @@ describe('a cluster whose nodes were all restored', () => {
     expect(cluster.read()).to.equal('account-locked');
     resubmit(cluster, HOSTS[0], BO);
     expect(cluster.read()).to.equal('ok');
+  });
+
+  it('applies a lost tariff whose last day of notice passes while the cluster is closed', () => {
+    const cluster = new RestoredCluster();
+    const announce = (fromWallUs: number, noticeUs: number): LedgerDocument => {
+      const { genesis, signatures, ...terms } = tariffOf({ fromWallUs, noticeUs });
+      return cluster.enter(cluster.sign({ kind: 'tariff', ...terms }, OPERATORS));
+    };
+    const noticeUs = cluster.node('front').config.parameters.tariffNoticeUs;
+    const first = announce(cluster.wallUs, 0);
+    const second = announce(cluster.wallUs + noticeUs + 30 * SECOND_US, noticeUs);
+    expect(cluster.has(second), 'before the restore').to.equal(true);
+    cluster.rollBack();
+    cluster.wait(30);
+    for (const operator of OPERATORS) resubmit(cluster, 'front', operator, [first, second]);
+    expect(cluster.has(second)).to.equal(true);
   });
 
   it('counts no statement about another rollback, or from before a restart', () => {
