@@ -32,11 +32,11 @@ import { hasForgingIndex } from '../fault-model/attacks.ts';
 
 /** Maps the reasons for skipping candidates to error codes. The first row that matches decides. */
 const BY_REASON: readonly (readonly [code: number, reasons: readonly number[]])[] = [
-  [OVERLOADED, [5, 6, 18, 19, 22, 23]],
+  [OVERLOADED, [5, 6, 18, 19, 22, 23, 24]],
   [CLUSTER_UNREACHABLE, [9]],
   [NO_CAPABLE_NODE, [7, 8, 10, 12]],
   [TRUST_TOO_LOW, [3]],
-  [NO_ELIGIBLE_NODE, [2, 4, 14, 15, 16, 17, 20, 21]],
+  [NO_ELIGIBLE_NODE, [2, 4, 14, 15, 16, 17, 20, 21, 25]],
 ];
 const TOO_LITTLE_MEMORY = 2;
 /** The shortest retry delay that a user is given. */

@@ -27,7 +27,7 @@ const COMPUTING = 2;
 const ROLES = 3;
 /** After the first piece: ten minutes of streaming, and a minute to store the usage record. */
 const LONGEST_STREAM_US = 660_000_000;
-const DRAINING: readonly unknown[] = ['leaving', 'shutting-down', 'disk-stalled'];
+const UNREADY: readonly unknown[] = ['leaving', 'shutting-down', 'disk-stalled', 'bridge-starting'];
 
 const RELAYED_FIELDS = [
   'contextTokens',
@@ -57,7 +57,7 @@ interface Holding {
   readonly attempts: number[];
   /** The nodes called, with the role. A bridge that also computes may be called once in each role. */
   readonly asked: number[];
-  /** The attempts that a full or draining node refused, after which the next one is not a retry. */
+  /** The attempts that a full, draining or starting node refused, after which the next one is not a retry. */
   readonly redirects: number[];
   sentUs: number;
 }
@@ -90,7 +90,7 @@ export class ForwardingCheck extends InternalCheck {
     }
     if (kind === REFUSED) {
       const { code, detail } = body;
-      if (code !== OVERLOADED && !DRAINING.includes(codeOf(detail))) return;
+      if (code !== OVERLOADED && !UNREADY.includes(codeOf(detail))) return;
       for (const role of [SEARCHING, CROSSING]) {
         const { asked = [], redirects = [] } = this.holdings.get(keyOf(world, request, to, role)) ?? {};
         if (asked.at(-1)! >> 1 === from && !redirects.includes(asked.length)) redirects.push(asked.length);

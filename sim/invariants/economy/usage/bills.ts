@@ -1,3 +1,4 @@
+import { LEDGER_SUBMITTED } from '../../../../core/economy/ledger.ts';
 import type { UsageRecord } from '../../../../core/economy/ledger/documents.ts';
 import type { Peer } from '../../../../core/kernel/peers.ts';
 import { WALL_EPOCH_US } from '../../../base/clocks.ts';
@@ -32,7 +33,7 @@ export class BillAmountsCheck extends Guarantee {
   readonly holds = ALWAYS;
   readonly promise =
     'users are billed exactly what their tariff charges for their usage, and gateways report every receipt to the operators';
-  readonly watches = { sent: [RECEIPT], ticks: true } as const;
+  readonly watches = { sent: [RECEIPT, LEDGER_SUBMITTED], ticks: true } as const;
   private readonly accounts = new KnownAccounts();
   /** The last checked bill of each account, by cluster and account index. */
   private readonly judged: Account['bill'][][] = [];
@@ -42,12 +43,18 @@ export class BillAmountsCheck extends Guarantee {
   private readonly shown = new Map<number, readonly (readonly EffectiveTariff[])[]>();
   private readonly receipts = new Map<number, Receipt[]>();
 
-  override onSent({ nowUs }: World, { to, body }: Sent<BillAmountsCheck>): void {
-    const use = body;
+  override onSent(world: World, envelope: Sent<BillAmountsCheck>): void {
+    if (envelope.kind === LEDGER_SUBMITTED) {
+      // A cluster's only node may stop before the first tick.
+      const { cluster } = world.machines[envelope.from];
+      if (!this.views.has(cluster)) this.noteViews(world, cluster);
+      return;
+    }
+    const { to, body: use } = envelope;
     const { id, wallUs } = use;
     const receipts = this.receipts.get(to) ?? [];
     this.receipts.set(to, receipts);
-    receipts.push({ id, wallUs, tokens: tokensOf(use), atUs: nowUs });
+    receipts.push({ id, wallUs, tokens: tokensOf(use), atUs: world.nowUs });
   }
 
   override onTick(world: World): void {
@@ -63,17 +70,19 @@ export class BillAmountsCheck extends Guarantee {
         this.check(world, treasurer, accounts[i], bill);
       }
     }
-    for (const { cluster } of world.treasurers.list) {
-      const members = world.machines.filter((one) => one.cluster === cluster);
-      const views = this.viewsOf(world, members);
-      const shown = this.viewsOf(
-        world,
-        members.filter((one) => one.isUp && one.node.phase === READY && one.spec.types.includes('gateway')),
-      );
-      if (shown.some((all) => all.length > 0)) this.shown.set(cluster, shown);
-      // If every node has lost its disk, operators use the tariffs that they saw before.
-      if (views.some((all) => all.length > 0)) this.views.set(cluster, views);
-    }
+    for (const { cluster } of world.treasurers.list) this.noteViews(world, cluster);
+  }
+
+  private noteViews(world: World, cluster: number): void {
+    const members = world.machines.filter((one) => one.cluster === cluster);
+    const views = this.viewsOf(world, members);
+    const shown = this.viewsOf(
+      world,
+      members.filter((one) => one.isUp && one.node.phase === READY && one.spec.types.includes('gateway')),
+    );
+    if (shown.some((all) => all.length > 0)) this.shown.set(cluster, shown);
+    // If every node has lost its disk, operators use the tariffs that they saw before.
+    if (views.some((all) => all.length > 0)) this.views.set(cluster, views);
   }
 
   /** Returns the distinct tariff lists of these nodes, which learn of new tariffs at different times. */
