@@ -113,7 +113,9 @@ function isSurelyOverdue(world: World, trade: Trade, bridge: Machine): boolean {
   const statements = accountAt(trade, bridge)?.statements ?? [];
   const dueWallUs = WALL_EPOCH_US + world.nowUs - REPAIR_US - debtDueUs - debtNoticeUs;
   const due = statements.filter((one) => issuedWallUsOf(one) <= dueWallUs);
-  const received = [...paymentsOf(trade).values()].filter(({ payment }) => payment?.isReversal !== true);
+  const received = [...paymentsOf(trade).values()].filter(
+    ({ payment }) => payment?.isReversal !== true || payment.enteredWallUs <= dueWallUs,
+  );
   const unpaid = sumOwed(due, isLeft) - sumOwed(statements, !isLeft) - sumPaid(received, isLeft);
   if (unpaid < world.payers.coinOf(trade.account.currency) || quietForUs(world, [bridge]) < REPAIR_US)
     return false;
