@@ -4,7 +4,7 @@ import { PageError, parseMutation, type Mutation } from './patch.ts';
 export interface Bug {
   readonly id: string;
   readonly name: string;
-  /** The file in `scenarios/` to fuzz, or `GENERATED`. */
+  /** The file to fuzz, relative to `scenarios/`, or `GENERATED`. */
   readonly scenario: string;
   /** The patches, which are applied together. */
   readonly mutations: readonly Mutation[];
@@ -14,7 +14,7 @@ export interface Bug {
 export const GENERATED = 'generated';
 
 const HEADING = /^### (\S+) (.+)$/;
-const SCENARIO = /^Scenario: `([\w-]+\.yaml|generated)`$/;
+const SCENARIO = /^Scenario: `([\w./-]+\.yaml|generated)`$/;
 
 /** Parses a page of bugs. Each has a heading, a description, a `Scenario:` line and at least one `diff` block. */
 export function parseBugs(page: string): Bug[] {

@@ -305,6 +305,9 @@ faults: [{ at: 1s, for: 15s, restore: lab/office-1 }]`);
     ['no deletion through a demoted gateway', 'test/fuzz/sole-host', 1086065],
     ['no lock in a batch with an unlock that must be signed again', 'test/fuzz/sole-host', 1085007],
     ['no new host to know of a deletion that the only host has lost', 'test/fuzz/sole-host', 1085179],
+    ['no entry for a free retry of a lost answer', 'scenarios/two-customers', 1092004],
+    ['the tariff of a node that stops before the first tick', 'scenarios/two-customers', 1093158],
+    ['no write beyond the limit on pods beside a small host', 'scenarios/disk-trouble', 1092013],
   ] as const)
     it(`expect ${title}`, () => {
       const { verdict, reasons } = runSeed(loadScenario(`${file}.yaml`), seed);
