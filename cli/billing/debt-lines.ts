@@ -19,7 +19,9 @@ export function printAccount(report: SettlementReport, nowUs: number): void {
   printLine(`\n${describeBalance(report)}`);
   for (const { micros, wallUs } of listOpenDebts(report)) {
     const origin =
-      wallUs === null ? 'from an overpayment' : `for the period ending ${formatTime(wallUs, nowUs)}`;
+      wallUs === null
+        ? 'paid beyond the signed statements; if both clusters were restored from backups, some may be lost'
+        : `for the period ending ${formatTime(wallUs, nowUs)}`;
     printLine(`  ${amountOf(micros)} ${origin}`);
   }
   const last = listStanding(report.payments).at(-1);

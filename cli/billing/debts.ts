@@ -55,7 +55,7 @@ export async function settleDebts(
   if (cluster !== undefined && settlements.length === 0) {
     const known = [...new Set(report.settlements.map((one) => one.cluster))].join(', ');
     const hint = known === '' ? 'only a peering with a price creates one' : `its accounts are with ${known}`;
-    throw new UsageError(`${own} has no account with ${cluster}; ${hint}`);
+    throw new UsageError(`${own} has no account with ${cluster}; ${report.incomplete ?? hint}`);
   }
   if (options.json) {
     printJson({ cluster: own, asOf: isoTime(wallUs), debts: settlements, incomplete: report.incomplete });

@@ -6,7 +6,6 @@ import { DOCUMENTS, type SuppliedDocuments } from '../../core/documents/document
 import { expectBody, type Payload } from '../../core/kernel/payload.ts';
 import type { Join } from '../../core/membership/affiliation-bodies.ts';
 import { certificateOf, isDeparting } from '../../core/membership/affiliation.ts';
-import { listLostPartners } from '../../core/board/relations.ts';
 import { isStarted } from '../../core/membership/members.ts';
 import type { Certificate, Seed } from '../../core/schema/admission-documents.ts';
 import { JOIN, JOINED, LEAVE, LEFT, REFUSED } from '../../core/schema/kinds.ts';
@@ -77,6 +76,7 @@ export class BoardReplica {
   private changesStored = Promise.resolve();
   /** The result of the latest `store`. */
   private stored = Promise.resolve();
+  private releasing: Promise<void> | null = null;
   /** Describes the inputs of the latest `apply`. */
   private applied = '';
   private supplied: SuppliedDocuments | null = null;
@@ -107,6 +107,7 @@ export class BoardReplica {
     this.sync = new Sync(this);
     live.departed = departedOf(state.board);
     live.board = this.board;
+    live.hasHeldDocuments = () => this.held.length > 0;
     replicas.set(live, this);
   }
 
@@ -228,9 +229,11 @@ export class BoardReplica {
 
   private tick(): void {
     if (this.held.length > 0 && this.live.driver.node.config.isClosed !== true)
-      releaseTrust(this).catch((error: Error) =>
-        this.log.error({ reason: error.message }, 'cannot apply the resubmitted rulings and peerings'),
-      );
+      this.releasing ??= releaseTrust(this)
+        .catch((error: Error) =>
+          this.log.error({ reason: error.message }, 'cannot apply the resubmitted rulings and peerings'),
+        )
+        .finally(() => (this.releasing = null));
     Promise.all([this.applyChanges(), this.actOnBoard()]).then(
       () => (this.lastError = ''),
       ({ message: reason }: Error) => {
@@ -265,9 +268,6 @@ export class BoardReplica {
     board.prune();
     this.updateCard();
     live.departed = departedOf(board.contents);
-    // A pilot forgets a partner on purpose, when its scenario drops that cluster.
-    const lost = live.config.launch === undefined ? listLostPartners(board) : [];
-    live.lostTradingPartners = lost.filter(({ isPriced }) => isPriced).map(({ cluster }) => cluster);
     const supplied = (this.supplied = suppliedDocumentsOf(board, node.given));
     // A node that has never been a member must join through a sponsor, which checks its address.
     const certificate = certificateOf(node) === null ? null : supplied.certificate;

@@ -34,16 +34,20 @@ export async function resubmitTrust(
   return '';
 }
 
-/** Call this once the node is open. If it stops meanwhile, the operators' next commands bring the rest. */
+/** Call this once the node is open. The documents stay held until they apply, and are tried only once. */
 export async function releaseTrust(replica: BoardReplica): Promise<void> {
   const { held, live, log } = replica;
-  replica.held = [];
-  await replica.store();
-  for (const { sender, document } of held) {
-    if (!isOperatorInOffice(live.driver.node.config, sender)) continue;
-    const error = await applyTrust(replica, document);
-    if (error !== '') log.info({ reason: explain(error) }, 'a resubmitted ruling or peering does not apply');
+  try {
+    for (const { sender, document } of held) {
+      if (!isOperatorInOffice(live.driver.node.config, sender)) continue;
+      const error = await applyTrust(replica, document);
+      if (error !== '')
+        log.info({ reason: explain(error) }, 'a resubmitted ruling or peering does not apply');
+    }
+  } finally {
+    replica.held = replica.held.filter((one) => !held.includes(one));
   }
+  await replica.store();
 }
 
 async function applyTrust(replica: BoardReplica, { ruling, batch }: TrustDocument): Promise<Reason> {
@@ -54,7 +58,7 @@ async function applyTrust(replica: BoardReplica, { ruling, batch }: TrustDocumen
   }
   const error = mergeKeptBatch(board, batch!, live.driver.node.self);
   if (error !== null) return error;
-  await replica.store();
+  await replica.applyChanges();
   // The other members accept an earlier term's ending only while they are closed.
   await replica.sync.withAllMembers();
   return '';

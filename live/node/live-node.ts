@@ -130,8 +130,8 @@ export class LiveNode {
   isRefused = false;
   /** The nodes that have announced their departure on the cluster's board. The core forgets departures at a restart. */
   departed: ReadonlySet<Peer> = new Set();
-  /** The names of the clusters with a priced peering whose records a restore has lost. */
-  lostTradingPartners: readonly string[] = [];
+  /** Returns true while resubmitted rulings and peerings have yet to reach the board. */
+  hasHeldDocuments = (): boolean => false;
   /** The cluster's signed admissions and peerings. Null if the node's folder has no board. */
   board: Board | null = null;
   /** Returns the route of an ordinary member's request for each model. */

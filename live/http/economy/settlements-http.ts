@@ -1,5 +1,6 @@
 /** `GET /v1/settlements`: a bridge's record of debts between its cluster and others, for the cluster's operators only. */
 import type { Express } from 'express';
+import { listLostPartners } from '../../../core/board/relations.ts';
 import { isOperator } from '../../../core/economy/ledger/accounts.ts';
 import { isComplete } from '../../../core/economy/settlement/completeness.ts';
 import { counterpartyName } from '../../../core/economy/settlement/parties.ts';
@@ -47,12 +48,20 @@ export function describeSettlements(live: LiveNode, entriesOf?: number): Settlem
   });
 }
 
+/** A pilot forgets a partner on purpose, when its scenario drops that cluster. */
+function listLostTradingPartners({ board, config }: LiveNode): string[] {
+  const lost = board === null || config.launch !== undefined ? [] : listLostPartners(board);
+  return lost.filter(({ isPriced }) => isPriced).map(({ cluster }) => cluster);
+}
+
 function describeCatchUp(live: LiveNode): string | null {
   const { node } = live.driver;
+  if (node.config.isClosed === true || live.hasHeldDocuments())
+    return `${live.config.name} is recovering from a restore, and may lack peerings`;
   const names = listAccounts(live)
     .filter((held) => !isComplete(node, held))
     .map(({ account }) => counterpartyName(node, account))
-    .concat(live.lostTradingPartners);
+    .concat(listLostTradingPartners(live));
   if (names.length === 0) return null;
   return `${live.config.name} has not yet compared its records with ${[...new Set(names)].join(', ')} since it started`;
 }

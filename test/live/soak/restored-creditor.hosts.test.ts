@@ -83,7 +83,7 @@ describeLong('R2-9: a creditor that is restored after its peering has ended', fu
       recursive: true,
     });
     await lab.loseAndRestore();
-    for (const key of [bob, bea]) await lab.operate(key, 'ledger', 'accounts');
+    for (const key of [bob, bea, bea]) expect((await report(key)).incomplete).to.be.a('string');
     await lab.untilOpen();
     expect((await settle(bea)).output.replaceAll(/\s+/g, ' ')).to.contain('an account that the bridges lack');
     await eventually('the lost partner', async () => /with town/.test((await report(bea)).incomplete));
