@@ -9,7 +9,7 @@ import type { Arrears, Statement } from '../ledger/settlement-documents.ts';
 import { noteMoney } from './notes.ts';
 import { isOwnLeft } from './parties.ts';
 import { listPayments, listStanding, sumReceived } from './payments.ts';
-import type { AccountState, SettlementStep } from './state.ts';
+import { storeRecord, type AccountState, type SettlementStep } from './state.ts';
 import { CLAIM_STATEMENTS, listUnsettled, type UnsettledCrossing } from './unsettled.ts';
 
 /** Number of recent statements whose volume determines the tolerated debt. */
@@ -26,10 +26,43 @@ interface Debt {
 /** Recomputes the other cluster's arrears and whether it is limited to lifeline requests. */
 export function updateArrears(step: SettlementStep, held: AccountState): void {
   const wasLimited = held.isLimited;
-  held.arrears = step.now.monoUs < held.mayLackPaymentsUntilUs ? null : findArrears(step, held);
+  held.arrears =
+    step.now.monoUs < held.mayLackPaymentsUntilUs
+      ? null
+      : withFullNotice(step, held, findArrears(step, held));
   held.isLimited = held.arrears !== null && step.now.wallUs >= held.arrears.limitedWallUs;
   if (held.isLimited && !wasLimited)
     noteMoney(step, held, NOTE_LIMITED, held.arrears!.micros, because('overdue'));
+}
+
+/**
+ * Postpones the limit if the debt fell due while this bridge was down, because the debtor then got no notice and the
+ * creditor could record no payment. The start of the notice is stored, so that a restart does not repeat it.
+ */
+function withFullNotice(step: SettlementStep, held: AccountState, arrears: Arrears | null): Arrears | null {
+  if (arrears === null) {
+    setNoticed(step, held, null);
+    return null;
+  }
+  const { debtNoticeUs } = step.node.config.parameters;
+  const dueWallUs = arrears.limitedWallUs - debtNoticeUs;
+  const noticedWallUs = held.noticedWallUs ?? Math.max(dueWallUs, held.openedWallUs);
+  setNoticed(step, held, noticedWallUs);
+  return { ...arrears, limitedWallUs: Math.max(dueWallUs, noticedWallUs) + debtNoticeUs };
+}
+
+/** Counts an earlier notice that another bridge of this cluster has given. */
+export function adoptNotice(step: SettlementStep, held: AccountState, { limitedWallUs }: Arrears): void {
+  if (held.arrears === null || held.arrears.limitedWallUs <= limitedWallUs) return;
+  const noticedWallUs = Math.max(0, limitedWallUs - step.node.config.parameters.debtNoticeUs);
+  setNoticed(step, held, Math.min(held.noticedWallUs!, noticedWallUs));
+  updateArrears(step, held);
+}
+
+function setNoticed(step: SettlementStep, held: AccountState, noticedWallUs: number | null): void {
+  if (held.noticedWallUs === noticedWallUs) return;
+  held.noticedWallUs = noticedWallUs;
+  storeRecord(step, held.account, 'notice', noticedWallUs === null ? null : { noticedWallUs });
 }
 
 /** Records the other cluster's notice of this cluster's arrears. Null means that there are none. */

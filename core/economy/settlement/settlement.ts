@@ -18,7 +18,7 @@ import { LIFELINE, type Priority } from '../../schema/priority.ts';
 import { genesisHash } from '../../trust/genesis.ts';
 import { because } from '../../wording/reason.ts';
 import { remittanceShape, type Account, type Remittance } from '../ledger/settlement-documents.ts';
-import { onArrearsNotice, updateArrears } from './arrears.ts';
+import { adoptNotice, onArrearsNotice, updateArrears } from './arrears.ts';
 import { dropFinishedBatches, onBatchWritten, putBatch } from './batches.ts';
 import {
   acknowledgeBatch,
@@ -206,6 +206,7 @@ export const settlement: Feature<Settlement, SettlementRecord> = {
         if (held === null) return;
         if (statement !== null) onStatement(step, held, statement, envelope.from);
         if (!isOwnBridge(step, envelope.from)) onArrearsNotice(step, held, arrears);
+        else if (arrears !== null) adoptNotice(step, held, arrears);
         runDueWork(step);
       },
     },
@@ -329,7 +330,7 @@ function restore(step: SettlementStep, _: string, kept: SettlementRecord): void 
   const { node } = step;
   // The node may have lost its bridge role since it stored this record.
   if (node.bridge === null) return;
-  const { account, batch, batchSignature: signature, page, remittance, statement, finalVersion } = kept;
+  const { account, batch, batchSignature: signature, page, remittance, statement } = kept;
   const held = openAccount(step, account);
   if (batch !== null) {
     const isByLeft = (genesisHash(node.pure, node.config.genesis) === account.left) === (signature === null);
@@ -338,7 +339,8 @@ function restore(step: SettlementStep, _: string, kept: SettlementRecord): void 
   if (page !== null)
     held.settled.set(page.statement, [...(held.settled.get(page.statement) ?? []), page.items]);
   if (remittance !== null) held.remittances.set(keyOfRemittance(node.pure, remittance), remittance);
-  if (finalVersion !== null) held.finalVersion = finalVersion;
+  held.finalVersion ??= kept.finalVersion;
+  held.noticedWallUs ??= kept.noticedWallUs;
   if (statement?.number === held.statements.length + 1) held.statements = [...held.statements, statement];
 }
 

@@ -139,6 +139,10 @@ const accountStateShape = record({
   /** `arrears` is the other cluster's overdue debt; `notice` is ours. If `isLimited`, it gets only lifeline requests. */
   arrears: optional(arrearsShape),
   isLimited: flag,
+  /** When the other cluster was first told of its present arrears, or null. */
+  noticedWallUs: optional(integer),
+  /** When this bridge started, or first heard of the account. */
+  openedWallUs: integer,
   notice: optional(arrearsShape),
   /** The amounts in `settled` by `keyOfItem`, and the period that was last examined. */
   settledMicros: derived<ReadonlyMap<string, number> | null>(),
@@ -174,7 +178,7 @@ export const settlementShape = record({
 export type Settlement = Of<typeof settlementShape>;
 export type SettlementStep = Step<Settlement>;
 
-/** A disk record: a batch, a statement, a page of statement items, a remittance or the account's `finalVersion`. */
+/** A disk record: a batch, a statement, a page of statement items, a remittance, or a field of the account's state. */
 export const settlementRecordShape = record({
   account: accountShape,
   batch: optional(record({ name: crossingId, entries: entriesShape })),
@@ -185,6 +189,7 @@ export const settlementRecordShape = record({
   /** Set if `batch` is the other cluster's. */
   batchSignature: sinceVersion(2, bridgeSignatureShape),
   finalVersion: sinceVersion(2, integer),
+  noticedWallUs: sinceVersion(2, integer),
 });
 export type SettlementRecord = Readonly<Of<typeof settlementRecordShape>>;
 
@@ -214,7 +219,7 @@ export function batchesOf({ batches }: AccountState): Batch[] {
 const CATCH_UP_US = 60 * SECOND_US;
 
 export function openAccount(step: SettlementStep, account: Account): AccountState {
-  const { monoUs } = step.now;
+  const { monoUs, wallUs } = step.now;
   step.state ??= {
     accounts: new Map(),
     signingStatements: new Map(),
@@ -252,6 +257,8 @@ export function openAccount(step: SettlementStep, account: Account): AccountStat
     omittedSinceWallUs: null,
     arrears: null,
     isLimited: false,
+    noticedWallUs: null,
+    openedWallUs: wallUs,
     notice: null,
     settledMicros: null,
     period: null,
@@ -276,6 +283,7 @@ export function storeRecord(
     remittance: null,
     batchSignature: null,
     finalVersion: null,
+    noticedWallUs: null,
   };
   return step.keep(`${keyOf(account)}/${key}`, kept === null ? null : { account, ...empty, ...kept });
 }

@@ -117,8 +117,9 @@ function isSurelyOverdue(world: World, trade: Trade, bridge: Machine): boolean {
     ({ payment }) => payment?.isReversal !== true || payment.enteredWallUs <= dueWallUs,
   );
   const unpaid = sumOwed(due, isLeft) - sumOwed(statements, !isLeft) - sumPaid(received, isLeft);
-  if (unpaid < world.payers.coinOf(trade.account.currency) || quietForUs(world, [bridge]) < REPAIR_US)
-    return false;
+  // A bridge that was down when the debt fell due gives the notice when it returns.
+  const hasGivenNotice = quietForUs(world, [bridge]) >= REPAIR_US + debtNoticeUs;
+  if (unpaid < world.payers.coinOf(trade.account.currency) || !hasGivenNotice) return false;
   let served = 0;
   for (const crossing of trade.crossings.values())
     if (crossing.isLeft === isLeft) served += Math.max(...crossing.costs);

@@ -75,6 +75,28 @@ describe('R2-9: debts between clusters', () => {
       expect(listDue()).to.deep.equal([3, 3, 3, 3]);
     });
 
+    const restartCreditor = (months: number, nodes = ['spain-1', 'spain-2']): void => {
+      for (const node of nodes) trade.rig.crash(node);
+      trade.months(months);
+      for (const node of nodes) trade.rig.boot(node);
+      trade.months(0.5);
+    };
+
+    it('leave the full notice, although they fell due while the creditor’s bridges were down', () => {
+      restartCreditor(3);
+      expect(listDue()).to.deep.equal([3, 3, 3, 3]);
+      expect(serves(), 'during the notice').to.equal(true);
+      trade.months(0.6);
+      expect(serves(), 'after it').to.equal(false);
+    });
+
+    it('get no second notice from a restart, or from a bridge that missed the first', () => {
+      restartCreditor(2, ['spain-2']);
+      expect(trade.held('spain-2', 'france')!.isLimited, 'the returned bridge').to.equal(true);
+      restartCreditor(0);
+      expect(serves()).to.equal(false);
+    });
+
     it('are owed again at every bridge after a payment is reversed', () => {
       trade.months(2);
       expect(trade.remit('spain', 'spain-1', 3)).to.equal('');
