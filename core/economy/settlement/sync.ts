@@ -75,9 +75,10 @@ export function onAccountSync(step: SettlementStep, held: AccountState, sync: Ac
     updateArrears(step, held);
   }
 
+  // The partner may have lost entries since its first list, and waiting for those would never end.
   const isMissing = (version: BatchVersion): boolean => {
     const key = keyOfBatch(version);
-    return counts.has(key) && (held.batches.get(key)?.entries.length ?? 0) < version.count;
+    return (held.batches.get(key)?.entries.length ?? 0) < Math.min(version.count, counts.get(key) ?? 0);
   };
   held.missing = (held.missing ?? sync.batches).filter(isMissing);
 }

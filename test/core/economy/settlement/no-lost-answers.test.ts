@@ -1,4 +1,5 @@
 import { expect } from 'chai';
+import { ENTRIES } from '../../../../core/economy/settlement/copies.ts';
 import { listPayments } from '../../../../core/economy/settlement/payments.ts';
 import { keyOfBatch, MAX_BATCHES } from '../../../../core/economy/settlement/state.ts';
 import { listUnsettled } from '../../../../core/economy/settlement/unsettled.ts';
@@ -126,6 +127,26 @@ describe('R2-9: every delivered answer is settled once', () => {
     trade.months(2);
     expect(listOwed()).to.deep.equal([3, 3, 3, 3]);
   });
+
+  for (const [waiting, restored] of [
+    [FRANCE, SPAIN],
+    [SPAIN, FRANCE],
+  ])
+    it(`although ${restored[0]} loses a batch while ${waiting[0]} is fetching it`, () => {
+      const { rig } = trade;
+      trade.serve('france', 'spain');
+      rig.advance(SECOND_US);
+      const all = [...FRANCE, ...SPAIN];
+      const restores = all.map((node) => trade.backUp(node));
+      trade.serve('france', 'spain');
+      rig.drops = ({ kind }) => kind === ENTRIES;
+      for (const node of waiting) restores[all.indexOf(node)]();
+      rig.advance(5 * SECOND_US);
+      for (const node of restored) restores[all.indexOf(node)]();
+      trade.heal();
+      trade.months(3);
+      expect(listOwed()).to.deep.equal([1, 1, 1, 1]);
+    });
 
   it('or is reported to both sides, if the debtor loses its only copy', () => {
     const restores = FRANCE.map((node) => trade.backUp(node));
