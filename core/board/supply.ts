@@ -6,6 +6,7 @@ import type { Peer } from '../kernel/peers.ts';
 import type { Certificate, Seed } from '../schema/admission-documents.ts';
 import type { NodeConfig } from '../schema/config.ts';
 import { compareVersions } from '../schema/manifest.ts';
+import { WALL_SKEW_BOUND_US } from '../schema/request-spec.ts';
 import { grantsOf } from './batches.ts';
 import type { Board } from './board.ts';
 import { relationsOf } from './relations.ts';
@@ -127,14 +128,14 @@ function partnerStandingsOf({ partners }: Board): SuppliedDocuments['partnerStan
   return changed.length === 0 ? null : changed;
 }
 
-/** Returns the bridges that only earlier records list, each with the date of the record that dropped it. */
+/** Returns the bridges that only earlier records list, each with the time at which it was dropped. A record's date is earlier, by the clock skew. */
 function formerBridgesOf({ complete }: Board): SuppliedDocuments['formerBridges'] {
   const records = complete
     .flatMap(({ terms: { record, fromWallUs } }) => (record === null ? [] : [{ ...record, fromWallUs }]))
     .sort((left, right) => compareVersions(left.version, right.version));
   const dropped = new Map<Peer, number>();
   records.forEach(({ bridges, fromWallUs }, i) => {
-    for (const { peer } of records[i - 1]?.bridges ?? []) dropped.set(peer, fromWallUs);
+    for (const { peer } of records[i - 1]?.bridges ?? []) dropped.set(peer, fromWallUs + WALL_SKEW_BOUND_US);
     for (const { peer } of bridges) dropped.delete(peer);
   });
   const former = [...dropped].map(([bridge, untilWallUs]) => ({ bridge, untilWallUs }));

@@ -49,7 +49,7 @@ const departed = trailingField(list(peer, 2 * MAX_ADMITTED));
 const keyHosts = trailingField(list(peer, MAX_ADMITTED));
 const gateways = trailingField(list(peer, MAX_ADMITTED));
 const podHosts = trailingField(list(peer, MAX_ADMITTED));
-/** The bridges that earlier records of this cluster listed, each with the date of the record that dropped it. */
+/** The bridges that earlier records of this cluster listed, each with the time at which it was dropped. */
 const formerBridges = trailingField(list(record({ bridge: peer, untilWallUs: integer }), MAX_ADMITTED));
 /** The current operators and the demoted bridges of partners. A partner that is not listed has its founders in office. */
 const partnerStandings = trailingField(

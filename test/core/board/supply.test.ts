@@ -3,6 +3,7 @@ import { endorse } from '../../../core/board/batches.ts';
 import { Board } from '../../../core/board/board.ts';
 import { DAY_US } from '../../../core/board/shapes.ts';
 import { suppliedDocumentsOf } from '../../../core/board/supply.ts';
+import { WALL_SKEW_BOUND_US } from '../../../core/schema/request-spec.ts';
 import { genesisHash } from '../../../core/trust/genesis.ts';
 import { Identities } from '../../../sim/base/identities.ts';
 
@@ -33,10 +34,10 @@ describe('the documents that a board supplies', () => {
     return suppliedDocumentsOf(board, { manifest: { id: c }, seeds: [], models: [] } as never).formerBridges;
   }
 
-  it('name each former bridge with the date of the last record that dropped it', () => {
+  it('name each former bridge with the time at which it was last dropped, although records are backdated', () => {
     expect(formerBridgesAt(10)).to.have.deep.members([
-      { bridge: b, untilWallUs: 2 },
-      { bridge: a, untilWallUs: 3 },
+      { bridge: b, untilWallUs: 2 + WALL_SKEW_BOUND_US },
+      { bridge: a, untilWallUs: 3 + WALL_SKEW_BOUND_US },
     ]);
   });
 
