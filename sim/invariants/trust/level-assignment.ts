@@ -58,7 +58,8 @@ export class LevelAssignmentCheck extends InternalCheck {
       const isTest = body.minTrust < PEER;
       const isWorth =
         isTest ||
-        (Math.min(worthOf(world, index, from, wallUs), ceilingAppliedBy(world, machine, from)) >= COMMUNITY &&
+        (Math.min(worthOf(world, machine, from, wallUs), ceilingAppliedBy(world, machine, from)) >=
+          COMMUNITY &&
           !index.evidence.has(from));
       if (isWorth) this.owed.add(world, machine, FOUND, from, 'does not answer the lookup of');
       else this.owed.add(world, machine, REFUSED, from, 'does not reject the lookup of the untrusted node');
@@ -103,7 +104,7 @@ export class LevelAssignmentCheck extends InternalCheck {
     } else
       for (const { peer, trust } of body.candidates)
         if (
-          trust !== Math.min(worthOf(world, index, peer, wallUs), ceilingAppliedBy(world, machine, peer)) &&
+          trust !== Math.min(worthOf(world, machine, peer, wallUs), ceilingAppliedBy(world, machine, peer)) &&
           !(trust === VERIFIED && mayHaveRisen(world, world.machines[peer]))
         )
           names(peer, `trust level ${trust}, which differs from its records`);
@@ -139,7 +140,7 @@ export class LevelAssignmentCheck extends InternalCheck {
           world,
           `${machine.spec.name} assigns ${world.machines[peer].spec.name} level ${level}, but it has earned ${due}`,
         );
-      else if (due === attestedIn(world, index, peer, wallUs) || !reportedUs.has(peer))
+      else if (due === attestedIn(world, machine, peer, wallUs) || !reportedUs.has(peer))
         reportedUs.set(peer, monoUs);
       else if (monoUs - reportedUs.get(peer)! > (machine.node.config.parameters.levelUs * 3) / 4) {
         reportedUs.set(peer, monoUs);
@@ -164,13 +165,17 @@ function isVouchedFor({ speakers }: TrustLog, peer: number): boolean {
   return false;
 }
 
-/** Returns a listed node's attested level, if an unexpired attestation came with its manifest. */
-function attestedIn({ machines }: World, { directory }: Index, peer: number, wallUs: number): number {
+/** Returns a listed node's attested level, if an unexpired attestation came with its manifest or with a ruling. */
+function attestedIn({ machines }: World, { node }: Machine, peer: number, wallUs: number): number {
+  const { directory } = node.index!;
   const slot = directory.slotOf(peer);
   const isAttested = directory
     .at(slot)
     .attestations.some((one, i) => ((directory.validAt(slot) >> i) & 1) === 1 && isInForce(one, wallUs));
-  return isAttested ? machines[peer].spec.attestedTrust : 1;
+  const { attestedTrust } = machines[peer].spec;
+  if (isAttested) return attestedTrust;
+  const grant = node.config.ruled?.get(peer)?.grant ?? null;
+  return grant !== null && isInForce(grant, wallUs) ? Math.min(grant.level, attestedTrust) : 1;
 }
 
 function isInForce(period: { fromWallUs: number; untilWallUs: number }, wallUs: number): boolean {
@@ -178,10 +183,11 @@ function isInForce(period: { fromWallUs: number; untilWallUs: number }, wallUs: 
 }
 
 /** Returns the lower of a node's claimed level and the index node's last result, or 0 if it is not listed (R4-4). */
-function worthOf(world: World, index: Index, peer: number, wallUs: number): number {
+function worthOf(world: World, machine: Machine, peer: number, wallUs: number): number {
+  const index = machine.node.index!;
   const slot = index.directory.slotOf(peer);
   if (slot < 0) return 0;
-  const attested = attestedIn(world, index, peer, wallUs);
+  const attested = attestedIn(world, machine, peer, wallUs);
   const earned = index.trustLog?.earned.get(peer) ?? { level: attested, untilWallUs: Infinity };
   const level = wallUs < earned.untilWallUs ? earned.level : Math.min(attested, earned.level);
   return Math.max(1, Math.min(index.directory.at(slot).manifest.claimedTrust, level));
@@ -212,7 +218,7 @@ function levelOf(world: World, machine: Machine, peer: number, wallUs: number): 
   const { observedUs = 0, awayUs = 0 } = conduct.get(peer) ?? {};
   const uptimePpm = observedUs === 0 ? 0 : Math.floor(((observedUs - awayUs) / observedUs) * MILLION);
   const hasDone = (forUs: number, ppm: number): boolean => observedUs >= forUs && uptimePpm >= ppm;
-  let level = attestedIn(world, node.index!, peer, wallUs);
+  let level = attestedIn(world, machine, peer, wallUs);
   if (level < PEER && backers > 0 && hasDone(rules.risePeerUs, rules.peerUptimePpm)) level = PEER;
   const isBacked =
     organisations.length >= rules.communityVouches &&
