@@ -16,6 +16,8 @@ import { ADOPTED_TARIFF } from '../../governance/decision-logs.ts';
 
 /** The message that a gateway sends with each metered answer. */
 export const RECEIPT = kindOf('RESPONSE', 29);
+/** A node's reply to an operator's ledger entries. */
+export const LEDGER_SUBMITTED = kindOf('RESPONSE', 28);
 
 /** With at most this many gateways, each one stores all accounts. */
 export const ALL_KEEP = 2;

@@ -1,4 +1,3 @@
-import { LEDGER_SUBMITTED } from '../../../../core/economy/ledger.ts';
 import type { UsageRecord } from '../../../../core/economy/ledger/documents.ts';
 import type { Peer } from '../../../../core/kernel/peers.ts';
 import { WALL_EPOCH_US } from '../../../base/clocks.ts';
@@ -13,7 +12,13 @@ import { healthyForUs } from '../../fault-model/settled.ts';
 import { READY } from '../../support/node-conditions.ts';
 import { chargesOf, microsOf } from '../support/charges.ts';
 import { INDEFINITE, Guarantee, OK, type Sent } from '../../support/invariant.ts';
-import { KnownAccounts, RECEIPT, tokensOf, type EffectiveTariff } from '../support/accounts.ts';
+import {
+  KnownAccounts,
+  LEDGER_SUBMITTED,
+  RECEIPT,
+  tokensOf,
+  type EffectiveTariff,
+} from '../support/accounts.ts';
 import { flatMap } from '../../support/lists.ts';
 
 /** Operators start to read usage records this long before they write a bill. */
