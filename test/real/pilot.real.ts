@@ -266,8 +266,8 @@ describe("the operator's guide @ollama", function () {
     const settle = take('ledger settle');
     // If the other bridge carried the request, its record arrives about a second later.
     await eventually("lab's charge", async () => {
-      const served = /served ([\d.]+) EUR/.exec((await settle()).out)![1];
-      expect(Number(served)).to.be.closeTo((items[0]! * 0.002) / 1_000, 1e-9);
+      const used = /used ([\d.]+) EUR/.exec((await settle()).out)![1];
+      expect(Number(used)).to.be.closeTo((items[0]! * 0.002) / 1_000, 1e-9);
     });
   });
 

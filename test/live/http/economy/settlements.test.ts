@@ -25,7 +25,12 @@ describe('settlement of debts between clusters (R2-9)', () => {
   const app = express();
   const node = trade.rig.node('spain-1');
   const readClocks = () => ({ monoUs: trade.rig.nowUs, wallUs: trade.rig.nowUs + trade.rig.wallOffsetUs });
-  const live = { driver: { node, readClocks }, config: { name: 'spain-1' } };
+  const live = {
+    driver: { node, readClocks },
+    config: { name: 'spain-1' },
+    board: null,
+    hasHeldDocuments: () => false,
+  };
   routeSettlements(app, live as never, door as never);
   const server = createServer(app);
 
