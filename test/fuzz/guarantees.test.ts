@@ -45,6 +45,7 @@ const ASSIGNED: Readonly<Record<string, readonly string[]>> = {
   '../test/fuzz/sole-host': ['signed-entries-survive'],
   'neighbour-owes': ['debtors-warned'],
   'pods-paid': ['storage-counted'],
+  '../test/fuzz/small-host': ['writes-find-room'],
   'agents-at-work': ['steps-counted', 'state-handed-over'],
   'split-decision': [
     'one-decision',
