@@ -27,6 +27,7 @@ const REQUEST_LIMITS: readonly unknown[] = [
 ];
 /** Every host stores every pod's policy, so these limits are the cluster's. `pod-limits` judges them. */
 const POD_LIMITS: readonly unknown[] = ['pod-limit', 'owner-pod-share'];
+const VERSION_LIMIT = 'concurrent-version-limit';
 
 /**
  * Checks that a degraded pod host is no worse than a dead one (R3-9). An owner's write is due if it would be due in a
@@ -44,18 +45,14 @@ export class DegradedHostsCheck extends Guarantee {
   /** The nodes whose start a full or stalled disk is holding up, and when each cluster last had one. */
   private readonly starting = new Set<Machine>();
   private readonly startingUs = new Map<number, number>();
-  /** The writes that met a limit on open requests or on pods which is low enough to be reached. */
+  /** The writes that met a limit on open requests, pods or versions which is low enough to be reached. */
   private readonly crowded = new WeakSet<PodRequest>();
 
   override onSent(world: World, envelope: Sent<DegradedHostsCheck>): void {
     const code = codeOf(envelope.body.detail);
-    if (!REQUEST_LIMITS.includes(code) && !POD_LIMITS.includes(code)) return;
+    if (!REQUEST_LIMITS.includes(code) && !POD_LIMITS.includes(code) && code !== VERSION_LIMIT) return;
     const request = world.podOwners.requestOf(envelope);
-    if (request === null) return;
-    const mayBeReached = POD_LIMITS.includes(code)
-      ? mayExceedPodLimit(world, request.pod, podHostsOf(world, world.podOwners.clusterOf(request.person)))
-      : parameterRangesOf(world)[0].maxPodRequests <= FEW_REQUESTS;
-    if (mayBeReached) this.crowded.add(request);
+    if (request !== null && mayBeReached(world, request, code)) this.crowded.add(request);
   }
 
   override onTick(world: World): void {
@@ -118,4 +115,12 @@ export class DegradedHostsCheck extends Guarantee {
       world.machines.every((one) => one.cluster !== cluster || isInService(world, one))
     );
   }
+}
+
+/** Judges a limit when a write is refused, because a later write may overwrite the concurrent versions. */
+function mayBeReached(world: World, { pod, person }: PodRequest, limit: unknown): boolean {
+  const hosts = podHostsOf(world, world.podOwners.clusterOf(person));
+  if (limit === VERSION_LIMIT) return hosts.some((host) => !hasFewRecords(host, pod));
+  if (POD_LIMITS.includes(limit)) return mayExceedPodLimit(world, pod, hosts);
+  return parameterRangesOf(world)[0].maxPodRequests <= FEW_REQUESTS;
 }
