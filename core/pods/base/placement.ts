@@ -178,10 +178,16 @@ export function desiredHolders(
     .filter((place) => missing > 0 && (isIdle(place) || missing-- > 0));
 }
 
-/** Returns true if a host has not accepted the pod for `podRepairAfterUs`, e.g. because its disk is full. */
+/**
+ * Returns true if a host has not accepted the pod for `podRepairAfterUs`, e.g. because its disk is full. Once the pod
+ * has waited that long for one host, it does not wait again for a substitute that declines it (R3-9).
+ */
 export function isIdle({ config }: Node, { others }: PodEntry, now: Now, host: Peer): boolean {
-  const { idleUs = 0 } = others.get(host) ?? {};
-  return idleUs > 0 && now.monoUs - idleUs >= config.parameters.podRepairAfterUs;
+  const isOverdue = ({ idleUs }: { readonly idleUs: number }): boolean =>
+    idleUs > 0 && now.monoUs - idleUs >= config.parameters.podRepairAfterUs;
+  const other = others.get(host);
+  if (other === undefined || other.idleUs === 0) return false;
+  return isOverdue(other) || (other.declined > 0 && [...others.values()].some(isOverdue));
 }
 
 /** Returns a pod's intended holders. An idle holder stays listed, with a substitute until it accepts the replica. */

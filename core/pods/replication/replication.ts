@@ -249,8 +249,10 @@ export function onPodKept(step: Step, pods: PodHost, envelope: Envelope<typeof P
     // Revision 0 confirms only a key. The host may have no room for the replica, or may have erased it.
     const isKeyOnly = revision === 0 && entry.copy !== null;
     const hadCopy = other.revision >= entry.revision;
-    // A host that has answered may be sent the next revision at once.
-    if (!(isKeyOnly && hadCopy)) other.reportedUs = Math.max(0, now.monoUs - RESEND_US);
+    // A host that has answered may be sent the next revision at once. An idle host is offered the replica rarely, and
+    // its confirmations of a key must not postpone that.
+    const keepsTimer = isKeyOnly && (hadCopy || isIdle(node, entry, now, from));
+    if (!keepsTimer) other.reportedUs = Math.max(0, now.monoUs - RESEND_US);
     if (!isKeyOnly || hadCopy) other.idleUs = 0;
     other.revision = Math.max(other.revision, revision);
     if (revision >= other.declined) other.declined = 0;

@@ -105,6 +105,28 @@ for (const [fault, degrade] of Object.entries(FAULTS))
     });
   });
 
+describe('R3-9: several pod hosts without room', () => {
+  it('delay the third replica no longer than one does', () => {
+    const { rig, ann, home, hosts } = start(6);
+    offer(rig, hosts.slice(2, 5), 500, 100 * MIB);
+    written(ann.write(home, 'one', [], WAIT_US));
+    const { podRepairAfterUs, podRepairUs } = rig.node(hosts[0]).config.parameters;
+    rig.advance(podRepairAfterUs + 5 * podRepairUs);
+    expect(holdersOf(rig, ann.podId())).to.have.members([hosts[0], hosts[1], hosts[5]]);
+  });
+
+  it('leave an encrypted pod to a substitute that has room again, although it keeps dropping the key', () => {
+    const { rig, ann, home, hosts } = start(5, { encryptionRequired: true });
+    offer(rig, hosts.slice(2), 500, 100 * MIB);
+    written(ann.write(home, 'one', [], WAIT_US));
+    const { podRepairAfterUs } = rig.node(hosts[0]).config.parameters;
+    rig.advance(3 * podRepairAfterUs);
+    offer(rig, [hosts[4]], 100 * MIB, 100 * MIB);
+    rig.advance(2 * podRepairAfterUs);
+    expect(holdersOf(rig, ann.podId())).to.have.members([hosts[0], hosts[1], hosts[4]]);
+  });
+});
+
 describe('R3-9: a pod host whose disk fails later', () => {
   for (const fault of ['has a full disk', 'has a stalled disk']) {
     it(`leaves an update to the other hosts if it ${fault}, and readers get the update`, () => {
