@@ -138,6 +138,7 @@ export function findEligibleHosts(
 
 /** Returns true if a host has lately had no room for the pod, or a full or stalled disk (R3-9). */
 export function mayHaveDeclined(world: World, host: Machine, pod: OwnedPod): boolean {
+  if (host.spec.podStorage!.maxPodBytes < neededLimitOf(world, pod)) return true;
   const sinceUs = world.nowUs - retryUsOf(world);
   return world.faultModel.space.lacks(host, pod, 'write', sinceUs) || hadDiskTrouble(world, host, sinceUs);
 }
