@@ -306,6 +306,17 @@ export function omitsVersion(copy: PodCopy, host: Peer, asker: RequestOrigin): b
   );
 }
 
+/** Returns true if a retried read's receipt lacks a version that has arrived since, which the reply may not carry. */
+export function isReceiptBehind(
+  { copy, wanted }: PodEntry,
+  read: PodRead,
+  host: Peer,
+  asker: RequestOrigin,
+): boolean {
+  const receipt = receiptFor(wanted!, host, asker);
+  return receipt !== undefined && versionsFor(copy!, read).some((version) => !isNamed(receipt, version));
+}
+
 /** Builds the reply for a non-owner: only the versions in its receipt, and the time within which use must start. */
 export function readReplyFor(
   node: Node,

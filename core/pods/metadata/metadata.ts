@@ -36,6 +36,7 @@ import {
   releaseReplica,
 } from '../base/state.ts';
 import { contentsFingerprintOf, fingerprintOf } from '../base/checksums.ts';
+import { KEY_IMPORT } from '../base/request-state.ts';
 import { countSpace } from '../base/space.ts';
 import { onStagedStored, reclaimStaged, stagedWritesOf } from '../base/staging.ts';
 import { send } from '../../base/send.ts';
@@ -156,7 +157,11 @@ export function dropReplica(step: Step, pods: PodHost, entry: PodEntry): void {
 export function isClean(pods: PodHost, entry: PodEntry): boolean {
   const { copy, staged, keys, minting, destroying } = entry;
   const hasKeys = !pods.areKeysListed || keys.length > 0 || minting !== 0 || destroying !== 0;
-  return copy === null && staged === null && !hasKeys && !isCorrupt(entry);
+  return copy === null && staged === null && !hasKeys && !isCorrupt(entry) && !isImportingKey(pods, entry);
+}
+
+function isImportingKey({ keyAsks }: PodHost, { pod }: PodEntry): boolean {
+  return [...keyAsks.values()].some((ask) => ask.what === KEY_IMPORT && ask.pod === pod);
 }
 
 /** Returns true if the entry has changes that no write has begun to store. */

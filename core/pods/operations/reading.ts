@@ -19,7 +19,14 @@ import { currentVersionsOf, MAX_VERSIONS, unknownTo } from '../../schema/pod-ver
 import { because } from '../../wording/reason.ts';
 import { awaitsEncryption, hasCiphertext } from '../access/exports.ts';
 import { findDecryptError, sendPodContents } from '../access/keys.ts';
-import { authoriseRead, continuesRead, receiptFor, receiptOf, type RequestOrigin } from '../access/reads.ts';
+import {
+  authoriseRead,
+  continuesRead,
+  isReceiptBehind,
+  receiptFor,
+  receiptOf,
+  type RequestOrigin,
+} from '../access/reads.ts';
 import { podError, GONE, refuse, type PodError } from '../base/errors.ts';
 import { eligibleHosts, hostsSharingLimits, isAlive } from '../base/placement.ts';
 import { addUse } from '../base/receipts.ts';
@@ -191,7 +198,8 @@ function serveRead(step: Step, pods: PodHost, entry: PodEntry, operation: Operat
     pods.works.delete(operation);
     return sendPodContents(step, pods, entry, addressOf(operation), read, operation);
   }
-  if (!isKnown) {
+  if (isKnown) operation.mayBeStale ||= isReceiptBehind(entry, read, node.self, operation);
+  else {
     // Record the receipt before a non-owner gets any data.
     const receipt = receiptOf(node, now, entry, read, operation, verdict);
     const counted = addUse(node.pure, entry.wanted!, receipt, verdict.limits);

@@ -174,6 +174,37 @@ describe('R3-9: a pod host whose disk fails later', () => {
     expect(rig.mail.filter(({ kind }) => kind === kinds.POD_FOUND)).to.have.length(2);
   });
 
+  it('R6.1-8: marks a retried read whose receipt lacks a version that has arrived since', () => {
+    const { rig, ann, home } = start(2);
+    ann.write(home, 'one');
+    const ben = new PodOwner(rig, 'ben');
+    look(ben, { owner: ann, permission: signConsent(rig.cast, ann.peer, 1, ben.peer) });
+    const asked = rig.sent.findLast(({ kind }) => kind === kinds.POD_READ)!;
+    ann.write(home, 'concurrent');
+    const sentBefore = rig.sent.length;
+    rig.deliver(asked);
+    rig.advance(SECOND_US);
+    const found = rig.sent.slice(sentBefore).find(({ kind }) => kind === kinds.POD_FOUND)!;
+    expect(found.body).to.have.nested.property('copy.versions.length', 1);
+    expect(found.body).to.include({ mayBeStale: true });
+  });
+
+  it('R6.2-2: does not confirm a deletion while it is still storing the key', () => {
+    const { rig, ann, home, hosts } = start(3, { encryptionRequired: true });
+    const stalled: Envelope[] = [];
+    rig.drops = (envelope) =>
+      envelope.kind === kinds.KEYED && envelope.to === rig.peer(hosts[2]) && stalled.push(envelope) > 0;
+    written(ann.write(home, 'one'));
+    const isCertified = (): boolean =>
+      rig.mail.some(({ kind, body }) => kind === kinds.POD_DELETED && body.isCertified);
+    ann.delete();
+    expect(isCertified()).to.equal(false);
+    rig.drops = () => false;
+    for (const envelope of stalled) rig.deliver(envelope);
+    rig.advance(WAIT_US);
+    expect(isCertified()).to.equal(true);
+  });
+
   it('R3-9: restarts an upload on the next host', () => {
     const { rig, ann, home, hosts } = start(3);
     const upload = new Upload(ann, home, fileOf('film', 4));
