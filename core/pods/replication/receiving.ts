@@ -85,7 +85,9 @@ export function onPodOffer(step: Step, pods: PodHost, envelope: Envelope<typeof 
   if (mayStay && copy !== null && entry.print === print && entry.wanted === copy)
     return confirm(step, pods, entry, offered, wantsVerified === true);
   if (!mayKeep(node, pods, entry, now, false)) return answerOffer(step, offered, NOT_KEPT);
-  if (pods.pulls.get(pod)?.silences === 0 && isPulling(node, pods, now))
+  // A pull that got its last chunk while the disk was stalled ends only when the replica is sent again.
+  const pull = pods.pulls.get(pod);
+  if (pull?.silences === 0 && pull.missing.length > 0 && isPulling(node, pods, now))
     return answerOffer(step, offered, PULLING);
   const hasContents =
     copy !== null && (entry.contents === contents || knowsAll(node, copy, entry.metadata, writes));

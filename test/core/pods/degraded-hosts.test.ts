@@ -205,6 +205,25 @@ describe('R3-9: a pod host whose disk fails later', () => {
     expect(isCertified()).to.equal(true);
   });
 
+  it('stores a replica whose last chunk arrived during a stall as soon as it is offered again', () => {
+    const { rig, ann, home, hosts } = start(3);
+    const held: Envelope[] = [];
+    const release = (kind: number): void => {
+      for (const envelope of held.filter((one) => one.kind === kind)) rig.deliver(envelope);
+    };
+    rig.drops = (envelope) =>
+      (envelope.kind === kinds.STORED || envelope.kind === kinds.POD_CHUNK) &&
+      envelope.to === rig.peer(hosts[2]) &&
+      held.push(envelope) > 0;
+    written(new Upload(ann, home, fileOf('photo', 1)).run(null, SECOND_US));
+    rig.advance(3 * SECOND_US);
+    release(kinds.POD_CHUNK);
+    rig.drops = () => false;
+    release(kinds.STORED);
+    rig.advance(7 * SECOND_US);
+    expect(holdersOf(rig, ann.podId())).to.have.members(hosts);
+  });
+
   it('R3-9: restarts an upload on the next host', () => {
     const { rig, ann, home, hosts } = start(3);
     const upload = new Upload(ann, home, fileOf('film', 4));
