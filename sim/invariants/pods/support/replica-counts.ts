@@ -115,13 +115,11 @@ export function findEligibleHosts(
   const sinceUs = world.stepper.clockOf(machine).monoUs - 2 * parameterRangesOf(world)[0].podRenewUs;
   const [policy, ...doubtful] = applicablePolicies(world, pod);
   if (doubtful.length > 0) return [];
-  const sizeBytes = neededLimitOf(world, pod);
   return others.filter((other) => {
     const { isUp, pauses, spec, peer, adversary } = other;
     const isTrusted =
       Math.min(spec.claimedTrust, spec.attestedTrust) >= COMMUNITY && !mayLackAttestations(world, other);
-    const { encryption, maxPodBytes } = spec.podStorage!;
-    const isFit = isTrusted && allows(policy, spec.region) && encryption && maxPodBytes >= sizeBytes;
+    const isFit = isTrusted && allows(policy, spec.region) && spec.podStorage!.encryption;
     const { reply, receivedUs } = viewOf(machine, peer);
     const isThere = isUp && pauses === 0 && knowsAlive(machine, peer);
     // An adversary may claim another region, and loses trust once it is detected.
