@@ -64,7 +64,7 @@ export interface OwnedKey {
   uses: number;
   readonly tokensPerUse: number;
   reservations: Reservation[];
-  /** The tokens of the requests that gateways have admitted under the key's quota. */
+  /** The tokens of the requests that the cluster's gateways have admitted under the key's quota. */
   servedTokens: number;
   /** The time of the next submission or use. */
   dueUs: number;
@@ -192,7 +192,9 @@ export class KeyOwners {
       gateway.isUp && !isServed ? judgeReservation(gateway.node, this.nowAt(gateway), n) : 'refused';
     if (verdict === 'pending' && this.world.nowUs < sinceUs + PATIENCE_US) return false;
     if (verdict === 'granted' && this.statusAt(gateway, id) === 'active') {
-      key.servedTokens += TOKENS_PER_USE;
+      // A removed gateway grants requests until it learns of the vote, but the members refuse to serve them.
+      if (!this.world.writtenDecisions.wasRemoved(gateway, this.world.nowUs))
+        key.servedTokens += TOKENS_PER_USE;
       this.send(grant.owner, gateway, KEY_SPEND, { id, tokens: TOKENS_PER_USE }, null);
       // The reservation ends a second later, because a simulated link could let that message overtake the count.
       reservation.isServed = true;

@@ -9,7 +9,7 @@ export class KeyQuotaCheck extends Guarantee {
   readonly name = 'api-key-quota';
   readonly holds = withinModel('api-keys');
   readonly promise =
-    'unless a fault acts on a gateway or between gateways, or a vote removes one, an API key exceeds its quota by less than one request, even in a burst through several gateways';
+    'unless a fault acts on a gateway or between gateways, an API key exceeds its quota by less than one request, even in a burst through several gateways';
   readonly watches = { ticks: true } as const;
 
   override onTick(world: World): void {
@@ -17,7 +17,6 @@ export class KeyQuotaCheck extends Guarantee {
       const { quotaTokens, issuedWallUs, label } = grant;
       if (quotaTokens === null || servedTokens === 0) continue;
       if (hadGatewayFault(world, cluster, issuedWallUs - WALL_EPOCH_US - RECOVERY_US)) continue;
-      if (hasRemovedGateway(world, cluster)) continue;
       this.checked++;
       if (servedTokens >= quotaTokens + tokensPerUse)
         this.violate(
@@ -26,14 +25,4 @@ export class KeyQuotaCheck extends Guarantee {
         );
     }
   }
-}
-
-/** The members refuse a removed gateway, which is then partitioned from them until it learns of the vote. */
-function hasRemovedGateway({ machines, writtenDecisions, nowUs }: World, cluster: number): boolean {
-  return machines.some(
-    (one) =>
-      one.cluster === cluster &&
-      one.spec.types.includes('gateway') &&
-      writtenDecisions.wasRemoved(one, nowUs),
-  );
 }
