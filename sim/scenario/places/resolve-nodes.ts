@@ -1,3 +1,4 @@
+import { formatBytes } from '../../../formats/quantity-text.ts';
 import { coversRegion } from '../../../core/schema/regions.ts';
 import type { Problems } from '../problems.ts';
 import type { Profile } from '../base/profile-schema.ts';
@@ -303,7 +304,11 @@ function checkTypes(fields: Fields, types: readonly string[], problems: Problems
   if (all.encryption !== undefined && all.podStorage === undefined)
     problems.addOfKey(fields.placeOf('encryption'), 'encryption without podStorage', 'podStorage');
   if (all.maxPod !== undefined && all.podStorage !== undefined && all.maxPod > all.podStorage)
-    problems.add(fields.placeOf('maxPod'), 'maxPod is larger than podStorage', 'at most podStorage');
+    problems.add(
+      fields.placeOf('maxPod'),
+      `maxPod (${formatBytes(all.maxPod)}) is larger than a node's podStorage (${formatBytes(all.podStorage)})`,
+      'at most podStorage',
+    );
 }
 
 function checkMoving(

@@ -276,6 +276,13 @@ const CASES: Case[] = [
     'podStorage with its unit, e.g. 2TB',
   ],
   [
+    'a maxPod that exceeds podStorage',
+    'helper: 2',
+    'helper: 2, pods: { types: [pod-host], podStorage: 200kB, maxPod: 16MB }',
+    "19:89: maxPod (16 MB) is larger than a node's podStorage (200 kB)",
+    'at most podStorage',
+  ],
+  [
     'models that do not fit',
     'models: [lifeos/small-v1], trust',
     'models: [lifeos/large-v1], trust',
