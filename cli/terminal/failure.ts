@@ -4,6 +4,7 @@ import { JsonError } from '../../core/kernel/json-shape.ts';
 import { CallError, type CallOutcome } from '../../live/base/call-outcome.ts';
 import { KeyError } from '../../live/base/identity.ts';
 import { CallFailed } from '../../live/client/caller.ts';
+import { fullQuotaOf } from '../../live/client/file-batch.ts';
 import { GatewayRefused } from '../../live/client/gateway-calls.ts';
 import { PeerUnreachable } from '../../live/cluster/peer-calls.ts';
 import { SettingsError } from '../../live/folder/settings.ts';
@@ -85,6 +86,8 @@ export function reportError(error: unknown, attempt: Attempt = {}): number {
 }
 
 function classify(error: Error, attempt: Attempt): Failure | null {
+  if (error instanceof CallError && error.definite && fullQuotaOf(error) !== null)
+    return { exitCode: REFUSED };
   if (error instanceof CallError)
     return 'code' in error && WRONG_ADDRESS.includes(error.code)
       ? { exitCode: USAGE }

@@ -191,7 +191,9 @@ export async function importArchive(
   console.log(`policy ${policy.terms.version}: home region ${policy.terms.homeRegion}`);
   for (const line of describeEncryptionAndRetention(policy.terms.policy)) console.log(line);
   if (isFragile)
-    console.log('Warning: only one replica exists, because no other available host satisfies the policy.');
+    console.log(
+      'Warning: only one replica exists. Other hosts may be full, unavailable or excluded by the policy.',
+    );
   if (requestsLeftOut > 0)
     printError(`Omitted ${counted(requestsLeftOut, 'request')} for consent that you have not answered.`);
   return 0;

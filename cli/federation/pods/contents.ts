@@ -86,7 +86,9 @@ export async function writePod(
   await noteSeen(owner, options.owner, path, { ...file, sizeBytes: source.size, sha256 });
   console.log(`${name}: ${counted(source.size, 'byte')} written at ${primary}`);
   if (isFragile)
-    console.log('Warning: only one replica exists, because no other available host satisfies the policy.');
+    console.log(
+      'Warning: only one replica exists. Other hosts may be full, unavailable or excluded by the policy.',
+    );
   return 0;
 }
 

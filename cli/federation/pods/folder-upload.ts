@@ -88,7 +88,7 @@ function printWarnings({ fragileCount, otherPolicyCount }: FolderUpload, { silen
     );
   if (fragileCount > 0)
     printError(
-      `Warning: only one replica exists of ${counted(fragileCount, 'file')}, so keep your own copy. Other hosts may be full, unavailable or excluded by the policy.`,
+      `Warning: ${counted(fragileCount, 'file has', 'files have')} only one replica, so keep your own copy. Other hosts may be full, unavailable or excluded by the policy.`,
     );
   if (otherPolicyCount > 0)
     printNote(

@@ -69,7 +69,7 @@ export const PODS = {
   'pod-storage-full':
     'the pod host has too little free space for this write; delete some pods, or ask an operator to raise podStorage.size',
   'owner-space-share':
-    'your pods use their whole share of the pod host’s space; delete some, or ask an operator to add space',
+    'this write would exceed your share of the pod host’s space; delete some pods, or ask an operator to add space',
   'owner-pod-share':
     'you have reached your share of the pod host’s pod limit; delete some pods, or ask an operator to raise maxPods',
   'owner-tombstone-share':

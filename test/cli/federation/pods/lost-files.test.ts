@@ -66,7 +66,7 @@ describe('files that are lost or at risk', function () {
     await lyon.stop();
     await eventually('a whole listing', () => must('pod', 'list', ...laptop.options));
     const { code, output } = await laptop.upload();
-    expect(output).to.include('1 identical').and.include('only one replica exists of 1 file');
+    expect(output).to.include('1 identical').and.include('1 file has only one replica');
     expect(code).to.equal(0);
   });
 });
