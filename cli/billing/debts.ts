@@ -20,7 +20,7 @@ import { CHECK_BRIDGE, warnIfIncomplete } from './incomplete.ts';
 import { requireUnpausedBooks } from './incomplete-books.ts';
 import { formatTime } from '../governance/format.ts';
 import { escapeControls, printLine } from '../terminal/lines.ts';
-import { EXIT_TEMPORARY_FAILURE, UsageError } from '../terminal/usage.ts';
+import { UsageError } from '../terminal/usage.ts';
 import { isoTime, printJson, refuseJson, type JsonOption } from '../terminal/json.ts';
 
 interface SettleOptions extends ClusterOptions, BankOptions, JsonOption, YesOption {
@@ -57,10 +57,9 @@ export async function settleDebts(
     const hint = known === '' ? 'only a peering with a price creates one' : `its accounts are with ${known}`;
     throw new UsageError(`${own} has no account with ${cluster}; ${report.incomplete ?? hint}`);
   }
-  const listingExitCode = report.incomplete === null ? 0 : EXIT_TEMPORARY_FAILURE;
   if (options.json) {
     printJson({ cluster: own, asOf: isoTime(wallUs), debts: settlements, incomplete: report.incomplete });
-    return listingExitCode;
+    return 0;
   }
   if (amount === undefined) {
     printLine(`Debts between ${escapeControls(own)} and its peers at ${formatTime(wallUs)}`);
@@ -68,7 +67,7 @@ export async function settleDebts(
     if (settlements.length === 0 && report.incomplete === null)
       printLine('There are no debts on record. They arise only from usage under a peering with a price.');
     for (const one of settlements) printAccount(one, wallUs);
-    return listingExitCode;
+    return 0;
   }
   // Two clusters have one account for each currency that their peerings have used.
   const settlement =

@@ -77,16 +77,13 @@ describe('the commands of an operator of a peered cluster', function () {
 
   it('mark the debts at a restarted bridge until it has compared them with the partner', async () => {
     const readMark = async () =>
-      JSON.parse((await cli('ledger', 'settle', '--json', ...byAnn)).out).incomplete;
+      JSON.parse((await must('ledger', 'settle', '--json', ...byAnn)).out).incomplete;
     await Promise.all([door.stop(), lab.hosts[0].stop()]);
     await door.start().until(true);
     await eventually('the mark', async () =>
       /has not yet compared its records with lab/.test(await readMark()),
     );
-    for (const options of [[], ['--json']])
-      expect((await cli('ledger', 'settle', ...options, ...byAnn)).code).to.equal(75);
     await lab.hosts[0].start().until(true);
     await eventually('its end', async () => (await readMark()) === null);
-    await must('ledger', 'settle', ...byAnn);
   });
 });

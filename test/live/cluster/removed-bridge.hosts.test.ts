@@ -76,10 +76,6 @@ describe('a bridge that was removed by vote', function () {
   it('does not stop `ledger settle` while it is only down, if another bridge runs', async () => {
     for (const bridge of [lyon, nice]) {
       await eventually('the sessions', () => isAccepted(bridge));
-      for (const { name } of [lyon, nice])
-        await eventually('complete figures', () =>
-          must('ledger', 'settle', '--node', `france/${name}`, ...byAnn),
-        );
       await bridge.stop();
       const { code, output } = await cli('ledger', 'settle', ...byAnn);
       await bridge.start().until(true);
