@@ -1,7 +1,6 @@
 /** A gateway's OpenAI-compatible API. Requests run as the authenticated caller, or else as the default user. */
 import { Router, type ErrorRequestHandler, type Request, type RequestHandler, type Response } from 'express';
 import type { Grant } from '../../../core/economy/api-keys/documents.ts';
-import { memoryOf } from '../../../core/models/registry.ts';
 import type { Answer } from '../../../core/schema/kinds.ts';
 import { CANCELLED, OK, UNKNOWN_OUTCOME } from '../../../core/schema/outcomes.ts';
 import { COMMUNITY } from '../../../core/trust/attestation.ts';
@@ -13,6 +12,7 @@ import type { KeyRequests } from '../access/api-key-access.ts';
 import { Denied, sendDenied } from '../access/denied.ts';
 import { EmbeddingBatches, type Served } from './embedding-batches.ts';
 import type { Client, GatewayUser } from '../inference/gateway-user.ts';
+import { knownModels, usableModels, type ListedModel } from '../inference/model-list.ts';
 import { callerOf } from '../access/guard.ts';
 import { nameOf, requestIdOf } from '../base/http-replies.ts';
 import { bodySizes, jsonReader } from '../base/json-body.ts';
@@ -80,24 +80,14 @@ export function openAiRouter(live: LiveNode, { user, keys, metrics, open, onErro
     if (user !== null && keys !== null)
       router.post(path, guard, readJson, serve(live, user, keys, metrics, read));
   router.get('/v1/models', async (request, response) => {
-    // The member page cannot choose other regions or trust levels, as API clients can.
-    const isPage = request.get('Sec-Fetch-Site') === 'same-origin' && callerOf(request)?.key === undefined;
-    // Without a board, the routes do not cover the peerings.
-    const routes = isPage || live.board !== null ? await live.listRoutes() : [];
-    // Clients cache this list but retry requests, so an outage must not remove a model.
-    const blocked = routes
-      .filter(
-        ({ afterRecovery }) => afterRecovery === 'blocked' || (isPage && afterRecovery === 'overridable'),
-      )
-      .map(({ model }) => model);
-    response.json({ object: 'list', data: listModels(live).filter(({ id }) => !blocked.includes(id)) });
+    response.json({ object: 'list', data: (await usableModels(live, request)).map(describe) });
   });
   // Some clients encode the slash in a model's name, and others do not.
   router.get('/v1/models/*name', (request, response) => {
     const name = request.params.name.join('/');
-    const model = listModels(live).find(({ id }) => id === name);
+    const model = knownModels(live).find((known) => known.name === name);
     if (model === undefined) throw unknownModel(name);
-    response.json(model);
+    response.json(describe(model));
   });
   router.use(() => {
     const routes = `GET /v1/models and POST ${Object.keys(READERS).join(', ')}`;
@@ -230,16 +220,16 @@ function headerValue(text: string): string {
   return text.replace(/[^\x20-\x7e]+/g, (part) => Buffer.from(part).toString('hex').replace(/../g, '%$&'));
 }
 
-/** The models of the gateway's configuration, and the published models that have a stable version. */
-function listModels({ driver: { node } }: LiveNode): { readonly id: string }[] {
-  const names = new Set([
-    ...node.config.models.map(({ name }) => name),
-    ...(node.models?.registry.channels.keys() ?? []),
-  ]);
-  return [...names]
-    .filter((name) => memoryOf(node, name) !== null)
-    .sort((left, right) => (left < right ? -1 : 1))
-    .map((id) => ({ id, object: 'model', created: 0, owned_by: id.split('/')[0] }));
+function describe({ name, contextTokens, capabilities }: ListedModel): object {
+  const owner = name.split('/')[0];
+  return {
+    id: name,
+    object: 'model',
+    created: 0,
+    owned_by: owner,
+    context_length: contextTokens,
+    capabilities,
+  };
 }
 
 function handleError(onError: (error: unknown) => void): ErrorRequestHandler {
