@@ -44,7 +44,7 @@ export function findSiteError(
     if (from === null || (from.host !== host && !isPublicName))
       return isProxied && from !== null
         ? `cross-origin requests are not allowed; if ${from.origin} is this node's proxy, add it to users.origins`
-        : 'cross-origin requests are not allowed, except to /openai from users.allowedOrigins';
+        : 'cross-origin requests are not allowed, except to /openai and /anthropic from users.allowedOrigins';
   }
   if (names === null || isOwnHost(host, names)) return null;
   const remedy = setting === undefined ? '' : `, or add the name to ${setting}`;

@@ -18,7 +18,12 @@ export function formatToken(id: string, secret: string): string {
 /** Returns the API key in an Authorization header, even if it is malformed. Other bearer tokens give null. */
 export function tokenIn(header: string | undefined): string | null {
   const token = /^bearer +(.*)$/i.exec(header ?? '')?.[1];
-  return token?.startsWith(PREFIX) === true ? token : null;
+  return token !== undefined && isToken(token) ? token : null;
+}
+
+/** Returns true if the text is meant as an API key, even if it is malformed. */
+export function isToken(text: string): boolean {
+  return text.startsWith(PREFIX);
 }
 
 export function readToken(token: string): { id: string; secret: string } | null {

@@ -1,7 +1,7 @@
 /**
  * A live node's HTTP API. This file installs the access and overload guards, and mounts the routes from the `*-http.ts`
- * files and `openai/`. Routes validate a request, authenticate it with `Authenticator`, and pass it to the core as an
- * envelope.
+ * files, `openai/` and `anthropic/`. Routes validate a request, authenticate it with `Authenticator`, and pass it to the
+ * core as an envelope.
  */
 import express, { type ErrorRequestHandler, type Express, type Request, type Response } from 'express';
 import { isStarted } from '../../core/membership/members.ts';
@@ -26,7 +26,10 @@ import { sendError, sendRefused } from './base/http-replies.ts';
 import { jsonReader } from './base/json-body.ts';
 import { MemoryShares, ShareUsed } from './base/memory-shares.ts';
 import { BodyError } from './base/request-body.ts';
-import { OPENAI_PATH, openAiRouter } from './openai/openai-router.ts';
+import { anthropicRouter } from './anthropic/anthropic-router.ts';
+import { ApiCalls } from './api/api-calls.ts';
+import { ANTHROPIC, apiOf, OPENAI } from './base/apis.ts';
+import { openAiRouter } from './openai/openai-router.ts';
 import type { LiveNode } from '../node/live-node.ts';
 import { readinessOf } from '../node/readiness.ts';
 import { Metrics } from './metrics.ts';
@@ -34,6 +37,7 @@ import { routePods } from './pods/pods-http.ts';
 import type { PodRequests } from './pods/pod-requests.ts';
 import { OpenRequests } from './base/open-requests.ts';
 import { routeEnvelopes } from './cluster/envelopes-http.ts';
+import { routeFrontPage } from './front-page.ts';
 import { routeMemberPage } from './member-page.ts';
 import { routeMembers } from './cluster/members-http.ts';
 import { routeMessages } from './messages-http.ts';
@@ -87,7 +91,9 @@ export function createHttp(
   app.use(createGuard(live, authenticator));
   app.use(memory.track(memoryShareOf));
   const keys = user === null ? null : new KeyRequests(live, user);
-  app.use(OPENAI_PATH, openAiRouter(live, { user, keys, metrics, open, onError }));
+  const calls = user === null || keys === null ? null : new ApiCalls(live, user, keys, metrics);
+  app.use(OPENAI.path, openAiRouter(live, { calls, open, onError }));
+  app.use(ANTHROPIC.path, anthropicRouter(live, { calls, open, onError }));
   app.use(
     ['/v1/ask', '/v1/agents', '/v1/messages', '/v1/pods', '/v1/members', '/v1/envelopes'],
     open.guard((response) => sendRefused(live, response, OVERLOADED, BUSY, {})),
@@ -113,6 +119,7 @@ export function createHttp(
   app.get('/metrics', async (_request, response) => {
     response.type(metrics.contentType).send(await metrics.read());
   });
+  routeFrontPage(app, user !== null);
   routeMemberPage(app, user !== null);
   routeMembers(app, live);
   routeEnvelopes(app, live, authenticator);
@@ -143,7 +150,7 @@ export function createHttp(
     const detail =
       isOfGateways && user === null
         ? 'this node is not a gateway; use the address of a gateway'
-        : 'unknown route; the routes are /openai/v1, /v1/ask, /v1/agents, /v1/messages/TYPE/OPERATION, /v1/pods/OWNER/NUMBER, /v1/pod-hosts, /v1/models, /v1/decisions, /v1/keys, /v1/ledger, /v1/account, /v1/bill, /v1/receipts, /v1/settlements, /v1/trust, /v1/health, /v1/node, /metrics';
+        : 'unknown route; the routes are /openai/v1, /anthropic/v1, /v1/ask, /v1/agents, /v1/messages/TYPE/OPERATION, /v1/pods/OWNER/NUMBER, /v1/pod-hosts, /v1/models, /v1/decisions, /v1/keys, /v1/ledger, /v1/account, /v1/bill, /v1/receipts, /v1/settlements, /v1/trust, /v1/health, /v1/node, /metrics';
     sendError(response, 404, 'NOT_FOUND', detail);
   });
   app.use(handleError(live, onError));
@@ -152,7 +159,7 @@ export function createHttp(
 
 /** An answer can take minutes, so inference has a share apart from the caller's uploads. Anonymous callers count as one. */
 function memoryShareOf(request: Request): string {
-  return `${callerOf(request)?.peer} ${request.path.toLowerCase().startsWith(OPENAI_PATH)}`;
+  return `${callerOf(request)?.peer} ${apiOf(request) !== undefined}`;
 }
 
 /** @param mayExplain false for strangers, because the reason lists the addresses of members */
@@ -207,7 +214,8 @@ function handleError(live: LiveNode, onError: (error: unknown) => void): ErrorRe
     const status = error.status ?? 500;
     if (status >= 500) onError(error);
     if (response.headersSent) return next(error);
-    if (status < 500) sendError(response, status, 'BAD_REQUEST', 'the request is malformed');
-    else sendError(response, 500, 'INTERNAL', 'the gateway failed');
+    if (status < 500)
+      sendDenied(request, response, new Denied(status, 'BAD_REQUEST', 'the request is malformed'));
+    else sendDenied(request, response, new Denied(500, 'INTERNAL', 'the gateway failed'));
   };
 }

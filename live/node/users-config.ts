@@ -63,7 +63,7 @@ export const usersSchema = z
     hostnames: z.array(hostname).default([]),
     /** The URLs at which browsers reach a reverse proxy that rewrites the Host header. */
     origins: z.array(origin).optional(),
-    /** The origins of web pages that may call the OpenAI routes. */
+    /** The origins of web pages that may call the OpenAI and Anthropic routes. */
     allowedOrigins: z.array(browserOrigin).optional(),
     /** The regions of inference requests and new API keys that name none. By default, the node's region. */
     defaultRegions: z

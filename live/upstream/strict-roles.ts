@@ -29,7 +29,7 @@ function asUser(message: ChatMessage): ChatMessage {
 }
 
 /** Joins consecutive messages of one role. Tool results stay separate, because each belongs to one call. */
-function joinRuns(messages: Messages): Messages {
+export function joinRuns(messages: Messages): Messages {
   const runs: ChatMessage[][] = [];
   for (const [i, message] of messages.entries()) {
     if (message.role !== 'tool' && message.role === messages[i - 1]?.role) runs.at(-1)!.push(message);

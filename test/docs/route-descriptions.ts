@@ -7,6 +7,8 @@ type Groups = Readonly<Record<string, Readonly<Record<string, string>>>>;
 /** The routes of the user port and the peer port. */
 export const POLICY_ROUTES: Groups = {
   node: {
+    'GET /':
+      'At a gateway, redirects to the member page. If that page is off, lists the base URLs of the APIs.',
     'GET /metrics': 'Returns the same Prometheus metrics as the [metrics port](#metrics-port).',
     'GET /v1/health':
       "Returns the node's `name` and `phase`, with status 200 if it is [ready](node.md#readiness) and 503 otherwise.",
@@ -28,6 +30,12 @@ export const POLICY_ROUTES: Groups = {
     'POST /openai/v1/embeddings': 'Returns one vector for each text.',
     'GET /openai/v1/models': 'Lists the models that the gateway offers.',
     'GET /openai/v1/models/*name': 'Returns one entry of that list.',
+    'POST /anthropic/v1/messages':
+      'Continues a conversation in the format of the [Messages API](anthropic-api.md).',
+    'POST /anthropic/v1/messages/count_tokens':
+      "[Counts a prompt's tokens](anthropic-api.md#counting-tokens), which is billed.",
+    'GET /anthropic/v1/models': "Lists the models in Anthropic's format.",
+    'GET /anthropic/v1/models/*name': 'Returns one entry of that list.',
     'POST /v1/agents': 'Starts an agent.',
     'GET /v1/agents': "Lists the caller's agents, and the hosts that did not reply.",
     'GET /v1/agents/:id': "Returns an agent's status and results, and the pods that it has read.",
@@ -134,6 +142,10 @@ export const ANONYMOUS_ROUTES: readonly string[] = [
   'GET /v1/members',
   'ALL /v1/members/:id/*path',
   'POST /v1/ask',
+  'POST /anthropic/v1/messages',
+  'POST /anthropic/v1/messages/count_tokens',
+  'GET /anthropic/v1/models',
+  'GET /anthropic/v1/models/*name',
   'POST /openai/v1/chat/completions',
   'POST /openai/v1/responses',
   'POST /openai/v1/completions',

@@ -1,4 +1,4 @@
-/** Lets web pages from `users.allowedOrigins` call the OpenAI routes. Cookies are never allowed. */
+/** Lets web pages from `users.allowedOrigins` call the OpenAI and Anthropic routes. Cookies are never allowed. */
 import type { Request, Response } from 'express';
 
 /** Sets the CORS headers for an allowed origin. Returns true if the request was a preflight, which is then answered. */

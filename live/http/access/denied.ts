@@ -1,7 +1,8 @@
 /** Refusals by the guard and by the limits of API keys, in the error format of the route that was called. */
 import type { Request, Response } from 'express';
 import { sendError } from '../base/http-replies.ts';
-import { ApiError, sendApiError } from '../base/openai-errors.ts';
+import { ApiError } from '../base/api-errors.ts';
+import { apiOf, sendApiError } from '../base/apis.ts';
 
 export class Denied extends Error {
   override readonly name = 'Denied';
@@ -20,11 +21,11 @@ export class Denied extends Error {
 
 export function sendDenied(request: Request, response: Response, denied: Denied): void {
   const { status, code, message: detail, retryAfterMs } = denied;
-  const isOpenAi = /^\/openai(\/|$)/i.test(request.baseUrl + request.path);
-  if (status === 401) response.setHeader('WWW-Authenticate', isOpenAi ? 'Bearer' : 'Watershed');
-  if (isOpenAi) {
-    const openAiCode = status === 401 ? 'invalid_api_key' : code.toLowerCase();
-    sendApiError(response, new ApiError(status, openAiCode, detail, { retryAfterMs }));
+  const isApi = apiOf(request) !== undefined;
+  if (status === 401) response.setHeader('WWW-Authenticate', isApi ? 'Bearer' : 'Watershed');
+  if (isApi) {
+    const apiCode = status === 401 ? 'invalid_api_key' : code.toLowerCase();
+    sendApiError(response, new ApiError(status, apiCode, detail, { retryAfterMs }));
   } else if (retryAfterMs === null) sendError(response, status, code, detail);
   else
     response

@@ -2,7 +2,7 @@
 import { Router, type Request, type RequestHandler, type Response } from 'express';
 import type { Peer } from '../../../core/kernel/peers.ts';
 import { certificateOf } from '../../../core/membership/affiliation.ts';
-import { tokenIn } from '../../base/api-token.ts';
+import { isToken, tokenIn } from '../../base/api-token.ts';
 import { findSiteError } from '../../../formats/host-check.ts';
 import { isSigned } from '../../base/signed-request.ts';
 import { unlistedValidatorsOf } from '../../../core/governance/known-seats.ts';
@@ -10,6 +10,8 @@ import { peerIdOf } from '../../net/peer-tls.ts';
 import type { LiveNode } from '../../node/live-node.ts';
 import { authenticateKey } from './api-key-access.ts';
 import { SignatureError, type Authenticator } from './authenticator.ts';
+import { ANTHROPIC, apiOf } from '../base/apis.ts';
+import { refuseWrongBaseUrl } from './base-urls.ts';
 import { checkOpen } from './closed-cluster.ts';
 import { allowOrigin } from './cors.ts';
 import { Denied, sendDenied } from './denied.ts';
@@ -39,7 +41,7 @@ export function callerOf(request: Request): Principal | undefined {
 const ALWAYS_GUARDED = /^\/v1\/(cluster|vouches)/i;
 
 /** The public routes that a node keeps open while it recovers lost records. */
-const OPEN_IN_RECOVERY = /^\/(member|v1\/(health|node))(\/|$)/i;
+const OPEN_IN_RECOVERY = /^\/$|^\/(member|v1\/(health|node))(\/|$)/i;
 const RECOVERING = 'this node is recovering lost records; retry later, or use another gateway';
 
 /** Returns true if the route policy applies to the request. */
@@ -60,17 +62,19 @@ export function createGuard(live: LiveNode, authenticator: Authenticator): Reque
   return (request, response, next) => {
     const userPort = userPortOf(request);
     const site = userPort?.site ?? PEER_SITE;
-    const origins = (request.path.startsWith('/openai/') && userPort?.config.allowedOrigins) || [];
+    const origins = (apiOf(request) !== undefined && userPort?.config.allowedOrigins) || [];
     const isAllowed = origins.includes(request.get('Origin') ?? '');
     const problem = findSiteError(request, isAllowed ? { ...site, origins } : site);
     if (problem !== null) return sendDenied(request, response, new Denied(403, 'OTHER_SITE', problem));
     if (isAllowed && allowOrigin(request, response)) return;
+    if (refuseWrongBaseUrl(request, response)) return;
     // A lost ledger entry or decision may have closed the caller's account, or ended an operator's term (R6.1-12).
-    const isOfPerson = Boolean(userPort) || request.get('Authorization') !== undefined;
+    const isOfPerson =
+      Boolean(userPort) || request.get('Authorization') !== undefined || tokenOf(request) !== null;
     if (live.isRecovering && isOfPerson && !OPEN_IN_RECOVERY.test(request.path))
       return sendDenied(request, response, new Denied(503, 'NOT_READY', RECOVERING, 1_000));
     // An API key has the same limits on the anonymous listener.
-    if (!isGuarded(request) && tokenIn(request.get('Authorization')) === null) return next();
+    if (!isGuarded(request) && tokenOf(request) === null) return next();
     const rules: RouteRule[] = [];
     matches.set(request, rules);
     const decide = (): void => {
@@ -124,7 +128,7 @@ async function admit(
 /** Rejects with Denied unless the caller has at least one role. */
 async function identify(live: LiveNode, authenticator: Authenticator, request: Request): Promise<Principal> {
   const { node } = live.driver;
-  const token = tokenIn(request.get('Authorization'));
+  const token = tokenOf(request);
   if (token !== null) {
     const key = await authenticateKey(live, token);
     return { peer: key.grant.owner, roles: ['key'], key };
@@ -141,6 +145,12 @@ async function identify(live: LiveNode, authenticator: Authenticator, request: R
   if (peer !== null && roles.length > 0) return { peer, roles };
   const detail = `this key has no account in ${node.config.genesis.cluster} and is not an operator; ask an operator to run: watershed ledger subscribe ${id}`;
   throw new Denied(403, 'NOT_ADMITTED', detail);
+}
+
+/** Returns the request's API key, or null. Anthropic's clients may send it in a header of their own. */
+function tokenOf(request: Request): string | null {
+  const own = request.get('x-api-key') ?? '';
+  return tokenIn(request.get('Authorization')) ?? (isToken(own) && apiOf(request) === ANTHROPIC ? own : null);
 }
 
 /** Identifies a node by the key that it proved in the TLS handshake on the peer port. Throws Denied for anybody else. */

@@ -24,6 +24,7 @@ const CLUSTER_READERS: readonly Role[] = [...PEOPLE, 'member'];
 const POD = '/v1/pods/:owner/:number';
 
 export const ROUTES: readonly RouteRule[] = [
+  { method: 'get', path: '/', allow: 'public' },
   { method: 'get', path: '/member{/:file}', allow: 'public' },
   { method: 'get', path: '/v1/health', allow: 'public' },
   // A client needs the node's id to sign a request. Callers without a role get only the node's identity.
@@ -36,6 +37,10 @@ export const ROUTES: readonly RouteRule[] = [
   { method: 'post', path: '/openai/v1/embeddings', allow: INFERENCE },
   { method: 'get', path: '/openai/v1/models', allow: INFERENCE },
   { method: 'get', path: '/openai/v1/models/*name', allow: INFERENCE },
+  { method: 'post', path: '/anthropic/v1/messages', allow: INFERENCE },
+  { method: 'post', path: '/anthropic/v1/messages/count_tokens', allow: INFERENCE },
+  { method: 'get', path: '/anthropic/v1/models', allow: INFERENCE },
+  { method: 'get', path: '/anthropic/v1/models/*name', allow: INFERENCE },
 
   { method: 'post', path: '/v1/agents', allow: USERS },
   { method: 'get', path: '/v1/agents', allow: OWNERS },

@@ -1,26 +1,21 @@
 /** Limits the bodies of requests and responses by their progress, so that a slow transfer finishes and a stalled one frees its buffers. */
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import { MIN_KBIT_PER_S, MIN_WINDOW_BYTES, RATE_WINDOW_MS } from '../../base/minimum-rate.ts';
+import { ApiError } from '../base/api-errors.ts';
+import { apiOf } from '../base/apis.ts';
 
 /** Ends an endless body, which Node reads and discards after a refusal. The largest valid body needs at most 2.5 hours. */
 export const MAX_BODY_MS = 3 * 3_600_000;
 
-const REFUSAL = JSON.stringify({
+const TOO_SLOW = `the request body arrived at less than ${MIN_KBIT_PER_S} kbit/s for ${RATE_WINDOW_MS / 1_000} s; check the connection and retry`;
+const REFUSAL = {
   code: 'DEADLINE_EXCEEDED',
   definite: true,
   retryable: true,
   retryAfterMs: 0,
-  detail: `the request body arrived at less than ${MIN_KBIT_PER_S} kbit/s for ${RATE_WINDOW_MS / 1_000} s; check the connection and retry`,
+  detail: TOO_SLOW,
   struck: [],
-});
-const REPLY = [
-  'HTTP/1.1 408 Request Timeout',
-  'Connection: close',
-  'Content-Type: application/json',
-  `Content-Length: ${REFUSAL.length}`,
-  '',
-  REFUSAL,
-].join('\r\n');
+};
 
 /** Closes the connection if the request's body falls below the minimum rate. */
 export function requireProgress(request: IncomingMessage, response: ServerResponse): void {
@@ -32,12 +27,25 @@ export function requireProgress(request: IncomingMessage, response: ServerRespon
     seenBytes = socket.bytesRead;
     if (windowBytes >= MIN_WINDOW_BYTES) return;
     // Write to the socket, as Node's own timeout does, because the route may still use `response` when its read fails.
-    if (!response.headersSent) response.socket?.write(REPLY);
+    if (!response.headersSent) response.socket?.write(timeoutReplyTo(request));
     socket.destroy();
     stop();
   }, RATE_WINDOW_MS).unref();
   const stop = (): void => clearInterval(timer);
   request.once('close', stop);
+}
+
+function timeoutReplyTo(request: IncomingMessage): string {
+  const error = new ApiError(408, 'deadline_exceeded', TOO_SLOW);
+  const body = JSON.stringify(apiOf(request)?.bodyOf(error) ?? REFUSAL);
+  return [
+    'HTTP/1.1 408 Request Timeout',
+    'Connection: close',
+    'Content-Type: application/json',
+    `Content-Length: ${body.length}`,
+    '',
+    body,
+  ].join('\r\n');
 }
 
 /** Closes the connection if data waits for the client, and the client reads it at less than the minimum rate. */

@@ -1,4 +1,4 @@
-/** Code that `/v1/ask` and the OpenAI routes share to deliver a model's answer. */
+/** Code that `/v1/ask` and the OpenAI and Anthropic routes share to deliver a model's answer. */
 import type { Response } from 'express';
 import { decodeAnswer, MalformedPayload } from '../../devices/payloads.ts';
 import type { Output } from '../../inference/task.ts';

@@ -1,19 +1,20 @@
 /** The answer format of `/chat/completions` and `/completions`. */
 import { randomUUID } from 'node:crypto';
 import { isAllReasoning, type TextDelta, type TokenLogprob } from '../../inference/task.ts';
-import type { ApiError } from '../base/openai-errors.ts';
-import type { TextFormat, TextOutput, TokenCounts } from './openai-reply.ts';
-import type { ApiRequest } from './openai-requests.ts';
+import type { ApiError } from '../base/api-errors.ts';
+import { OPENAI } from '../base/apis.ts';
+import type { TextFormat, TextOutput, TokenCounts } from '../api/api-reply.ts';
+import type { CompletionRequest } from './openai-requests.ts';
 
 export class CompletionsFormat implements TextFormat {
-  private readonly request: ApiRequest;
+  private readonly request: CompletionRequest;
   private readonly isChat: boolean;
   private readonly id: string;
   private readonly created = Math.floor(Date.now() / 1_000);
   /** The position of the next token, counted from the start of the prompt. */
   private textOffset: number;
 
-  constructor(request: ApiRequest) {
+  constructor(request: CompletionRequest) {
     this.request = request;
     this.isChat = request.task.kind === 'chat';
     this.id = `${this.isChat ? 'chatcmpl' : 'cmpl'}-${randomUUID()}`;
@@ -68,7 +69,7 @@ export class CompletionsFormat implements TextFormat {
   }
 
   fail(error: ApiError): string {
-    return eventOf(error);
+    return eventOf(OPENAI.bodyOf(error));
   }
 
   private formatLogprobs(tokens: readonly TokenLogprob[]): object {

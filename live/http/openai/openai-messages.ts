@@ -1,7 +1,7 @@
 /** Reads the messages of a chat request, and the content parts of both chat and `/responses` requests. */
 import { isInlineImage, type ChatMessage, type ContentPart, type ToolCall } from '../../inference/task.ts';
-import { invalidValue, unsupportedParameter } from '../base/openai-errors.ts';
-import { readFields, readList, readString, typeOf } from './openai-fields.ts';
+import { invalidValue, unsupportedParameter } from '../base/api-errors.ts';
+import { readFields, readList, readString, typeOf } from '../api/api-fields.ts';
 
 const ROLES: ReadonlyMap<unknown, ChatMessage['role']> = new Map([
   ['system', 'system'],

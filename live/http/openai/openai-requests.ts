@@ -1,43 +1,33 @@
 /** Validates the bodies of OpenAI requests and turns them into tasks. A parameter that cannot be honoured is an error. */
+import { EXTRA_SAMPLING_FIELDS, UPSTREAM_FIELDS, type EmbedTask, type Task } from '../../inference/task.ts';
+import { readFields, readFlag, readInteger, readList, type Fields } from '../api/api-fields.ts';
 import {
-  EXTRA_SAMPLING_FIELDS,
-  UPSTREAM_FIELDS,
-  type ChatMessage,
-  type Sampling,
-  type Task,
-  type UpstreamFields,
-} from '../../inference/task.ts';
-import { joinInstructions } from '../../upstream/strict-roles.ts';
-import { isName, MAX_TOKENS } from '../base/ask-request.ts';
-import { invalidValue, unsupportedParameter } from '../base/openai-errors.ts';
-import { readFields, readFlag, readInteger, readList, readNumber, type Fields } from './openai-fields.ts';
+  chatRequest,
+  generationRequest,
+  MAX_TOP_LOGPROBS,
+  PENALTIES,
+  readModel,
+  readSampling,
+  readTokenLimit,
+  readUpstreamFields,
+  type ApiRequest,
+} from '../api/api-request.ts';
+import { invalidValue, unsupportedParameter } from '../base/api-errors.ts';
+import { MAX_TOKENS } from '../base/ask-request.ts';
 import { readMessage } from './openai-messages.ts';
-import type { ResponseTools } from './responses-tools.ts';
 
-export interface ApiRequest {
-  readonly model: string;
-  readonly task: Task;
-  /** 0 means as many as the model's context allows. */
-  readonly maxTokens: number;
-  readonly isStreamed: boolean;
+export interface CompletionRequest extends ApiRequest {
   /** Whether a stream ends with a usage chunk. */
   readonly includesUsage: boolean;
-  /** Whether embeddings are returned as base64. */
+}
+
+export interface EmbeddingRequest extends ApiRequest {
+  readonly task: EmbedTask;
+  /** Whether the vectors are returned as base64. */
   readonly isBase64: boolean;
-  /** Separates the prompt caches of an application's users (R6.1-7). */
-  readonly cacheScope?: string;
-  /** Present on `/responses`, whose answer repeats the settings. */
-  readonly responses?: {
-    readonly settings: object;
-    readonly tools: ResponseTools;
-    readonly mayKeepItems: boolean;
-  };
 }
 
 const MAX_INPUTS = 2_048;
-const MAX_TOP_LOGPROBS = 20;
-const MAX_STOPS = 64;
-const MAX_STOP_CHARACTERS = 1_000;
 /** OpenAI's default for `completions`. */
 const DEFAULT_COMPLETION_TOKENS = 16;
 /** Fields that cannot change the answer (R5.3-7). They never leave the gateway. */
@@ -54,7 +44,6 @@ const HARMLESS_FIELDS = [
   'prompt_cache_options',
   'keep_alive',
 ];
-const PENALTIES = ['frequency_penalty', 'presence_penalty'];
 export const GENERATION_FIELDS = [
   'model',
   'temperature',
@@ -68,7 +57,7 @@ export const GENERATION_FIELDS = [
   ...HARMLESS_FIELDS,
 ];
 
-export function readChatRequest(body: unknown): ApiRequest {
+export function readChatRequest(body: unknown): CompletionRequest {
   const fields = readFields(body, '', [
     ...GENERATION_FIELDS,
     ...UPSTREAM_FIELDS,
@@ -84,26 +73,11 @@ export function readChatRequest(body: unknown): ApiRequest {
   if (limit !== undefined && legacyLimit !== undefined && limit !== legacyLimit)
     throw invalidValue('max_tokens', 'contradicts max_completion_tokens; send only one of them');
   const limitField = limit === undefined ? 'max_tokens' : 'max_completion_tokens';
-  return chatRequest(fields, readList(messages, 'messages', readMessage), limitField);
+  const request = chatRequest(fields, readList(messages, 'messages', readMessage), limitField);
+  return { ...request, includesUsage: asksForUsage(fields) };
 }
 
-/** @param fields the settings, under their names in a chat request */
-export function chatRequest(
-  fields: Fields,
-  messages: readonly ChatMessage[],
-  limitField: string,
-): ApiRequest {
-  const top = readInteger(fields, 'top_logprobs', MAX_TOP_LOGPROBS, 0);
-  const task: Task = {
-    kind: 'chat',
-    messages: joinInstructions(messages),
-    sampling: readSampling(fields, readFlag(fields['logprobs'], 'logprobs') ? (top ?? 0) : top),
-    upstream: readUpstreamFields(fields),
-  };
-  return generationRequest(fields, task, readTokenLimit(fields, limitField) ?? 0);
-}
-
-export function readCompletionRequest(body: unknown): ApiRequest {
+export function readCompletionRequest(body: unknown): CompletionRequest {
   const fields = readFields(body, '', [...GENERATION_FIELDS, 'prompt', 'max_tokens', 'logprobs']);
   const prompts = readTexts(fields['prompt'], 'prompt');
   if (prompts.length > 1)
@@ -117,10 +91,11 @@ export function readCompletionRequest(body: unknown): ApiRequest {
     sampling: readSampling(fields, readInteger(fields, 'logprobs', MAX_TOP_LOGPROBS, 0)),
     upstream: readUpstreamFields(fields),
   };
-  return generationRequest(fields, task, readTokenLimit(fields, 'max_tokens') ?? DEFAULT_COMPLETION_TOKENS);
+  const maxTokens = readTokenLimit(fields, 'max_tokens') ?? DEFAULT_COMPLETION_TOKENS;
+  return { ...generationRequest(fields, task, maxTokens), includesUsage: asksForUsage(fields) };
 }
 
-export function readEmbeddingRequest(body: unknown): ApiRequest {
+export function readEmbeddingRequest(body: unknown): EmbeddingRequest {
   const known = ['model', 'input', 'encoding_format', 'dimensions', 'truncate', ...HARMLESS_FIELDS];
   const fields = readFields(body, '', known);
   const { encoding_format: format = 'float' } = fields;
@@ -140,40 +115,13 @@ export function readEmbeddingRequest(body: unknown): ApiRequest {
     },
     maxTokens: 0,
     isStreamed: false,
-    includesUsage: false,
     isBase64: format === 'base64',
   };
 }
 
-function generationRequest(fields: Fields, task: Task, maxTokens: number): ApiRequest {
-  const { stream, stream_options: options = {}, user, prompt_cache_key: cacheKey } = fields;
-  const { include_usage: usage } = readFields(options, 'stream_options', [
-    'include_usage',
-    'include_obfuscation',
-  ]);
-  return {
-    model: readModel(fields),
-    task,
-    maxTokens,
-    isStreamed: readFlag(stream, 'stream'),
-    includesUsage: readFlag(usage, 'stream_options.include_usage'),
-    isBase64: false,
-    cacheScope: JSON.stringify([user, cacheKey, fields['safety_identifier']]),
-  };
-}
-
-/** The limit is only a ceiling, so one above the maximum counts as the maximum. Some clients send the model's context. */
-function readTokenLimit(fields: Fields, param: string): number | undefined {
-  const limit = fields[param] as number | undefined;
-  if (limit === undefined) return undefined;
-  if (!Number.isInteger(limit) || limit < 1) throw invalidValue(param, 'must be an integer of at least 1');
-  return Math.min(limit, MAX_TOKENS);
-}
-
-function readModel({ model }: Fields): string {
-  if (!isName(model))
-    throw invalidValue('model', 'must be the name of a model; GET /openai/v1/models lists them');
-  return model;
+function asksForUsage({ stream_options: options = {} }: Fields): boolean {
+  const fields = readFields(options, 'stream_options', ['include_usage', 'include_obfuscation']);
+  return readFlag(fields['include_usage'], 'stream_options.include_usage');
 }
 
 function readTexts(value: unknown, param: string): string[] {
@@ -186,37 +134,4 @@ function readTexts(value: unknown, param: string): string[] {
   if (texts.length === 0 || !texts.every((text) => typeof text === 'string' && text !== ''))
     throw invalidValue(param, 'must be a non-empty string or a list of non-empty strings');
   return texts as string[];
-}
-
-function readSampling(fields: Fields, logprobs: number | undefined): Sampling {
-  const temperature = readNumber(fields, 'temperature', 0, 2);
-  const topP = readNumber(fields, 'top_p', 0, 1);
-  const { seed, stop = [] } = fields;
-  if (seed !== undefined && !Number.isSafeInteger(seed))
-    throw invalidValue('seed', 'must be an integer between -2^53 and 2^53');
-  const stops: unknown[] = Array.isArray(stop) ? stop : [stop];
-  const isStop = (one: unknown): boolean =>
-    typeof one === 'string' && one !== '' && one.length <= MAX_STOP_CHARACTERS;
-  if (stops.length > MAX_STOPS || !stops.every(isStop))
-    throw invalidValue(
-      'stop',
-      `must be at most ${MAX_STOPS} strings of 1 to ${MAX_STOP_CHARACTERS} characters`,
-    );
-  return {
-    ...(temperature === undefined ? {} : { temperature }),
-    ...(topP === undefined ? {} : { topP }),
-    ...(seed === undefined ? {} : { seed: seed as number }),
-    ...(stops.length === 0 ? {} : { stop: stops as string[] }),
-    ...(logprobs === undefined ? {} : { logprobs }),
-  };
-}
-
-/** The upstream server validates the contents of these fields. */
-function readUpstreamFields(fields: Fields): UpstreamFields {
-  for (const name of PENALTIES) readNumber(fields, name, -2, 2);
-  const { tools, tool_choice: choice = 'auto' } = fields;
-  const isToolless = tools === undefined && (choice === 'auto' || choice === 'none');
-  const unused = isToolless ? ['tool_choice', 'parallel_tool_calls'] : [];
-  const names = UPSTREAM_FIELDS.filter((name) => fields[name] !== undefined && !unused.includes(name));
-  return Object.fromEntries(names.map((name) => [name, fields[name]]));
 }

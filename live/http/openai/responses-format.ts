@@ -1,5 +1,4 @@
 /** The answer format of `/responses`: a list of output items, each of which a stream opens, extends and closes. */
-import { randomBytes } from 'node:crypto';
 import {
   isAllReasoning,
   type FinishReason,
@@ -7,10 +6,17 @@ import {
   type TokenLogprob,
   type ToolCall,
 } from '../../inference/task.ts';
-import type { ApiError } from '../base/openai-errors.ts';
-import type { TextFormat, TextOutput, TokenCounts } from './openai-reply.ts';
-import type { ApiRequest } from './openai-requests.ts';
+import type { ApiError } from '../base/api-errors.ts';
+import { OPENAI } from '../base/apis.ts';
+import {
+  createId,
+  namedEvent,
+  type TextFormat,
+  type TextOutput,
+  type TokenCounts,
+} from '../api/api-reply.ts';
 import type { CallerItems } from './recent-items.ts';
+import type { ResponsesRequest } from './responses-request.ts';
 
 /** The names of each text item's fields and events. Reasoning is sent as a summary, because more clients display that. */
 const KINDS = {
@@ -42,7 +48,7 @@ interface TextItem {
 }
 
 export class ResponsesFormat implements TextFormat {
-  private readonly request: ApiRequest;
+  private readonly request: ResponsesRequest;
   private readonly recent: CallerItems;
   private readonly id = createId('resp');
   private readonly created = Math.floor(Date.now() / 1_000);
@@ -51,7 +57,7 @@ export class ResponsesFormat implements TextFormat {
   private readonly events: string[] = [];
   private sequence = 0;
 
-  constructor(request: ApiRequest, recent: CallerItems) {
+  constructor(request: ResponsesRequest, recent: CallerItems) {
     this.request = request;
     this.recent = recent;
   }
@@ -93,7 +99,7 @@ export class ResponsesFormat implements TextFormat {
   fail(error: ApiError): string {
     const { code, message, param } = error;
     // The documented event is flat, but OpenAI's clients raise an exception only for a nested `error`.
-    this.emit('error', { code, message, param, ...error.toJSON() });
+    this.emit('error', { code, message, param, ...OPENAI.bodyOf(error) });
     this.emit('response.failed', { response: this.describe('failed', { error: { code, message } }) });
     return this.takeEvents();
   }
@@ -142,7 +148,7 @@ export class ResponsesFormat implements TextFormat {
   }
 
   private addCall({ id: callId, function: { name, arguments: given } }: ToolCall, status: string): void {
-    const called = { ...this.request.responses!.tools.resolve(name), arguments: given };
+    const called = { ...this.request.tools.resolve(name), arguments: given };
     const item = { type: 'function_call', id: createId('fc'), call_id: callId, ...called, status };
     this.emitItem('output_item.added', { item: { ...item, arguments: '', status: 'in_progress' } });
     this.emitItem('function_call_arguments.delta', { item_id: item.id, delta: given });
@@ -153,15 +159,14 @@ export class ResponsesFormat implements TextFormat {
   private closeItem(item: { id: string }): void {
     this.emitItem('output_item.done', { item });
     this.output.push(item);
-    if (this.request.responses?.mayKeepItems === true)
-      this.recent.set(item.id, JSON.stringify(item, omitLogprobs));
+    if (this.request.mayKeepItems) this.recent.set(item.id, JSON.stringify(item, omitLogprobs));
   }
 
   private describe(status: string, fields: object = {}): { status: string } {
     const { id, created, request, output } = this;
     const head = { id, object: 'response', created_at: created, model: request.model, output, store: false };
     const empty = { error: null, incomplete_details: null, usage: null };
-    return { ...head, ...empty, ...request.responses?.settings, status, ...fields };
+    return { ...head, ...empty, ...request.settings, status, ...fields };
   }
 
   private emitPart({ id, type }: TextItem, name: string, fields: object): void {
@@ -174,8 +179,7 @@ export class ResponsesFormat implements TextFormat {
 
   private emit(type: string, fields: object): void {
     if (!this.request.isStreamed) return;
-    const data = JSON.stringify({ type, sequence_number: this.sequence++, ...fields });
-    this.events.push(`event: ${type}\ndata: ${data}\n\n`);
+    this.events.push(namedEvent({ type, sequence_number: this.sequence++, ...fields }));
   }
 
   private takeEvents(): string {
@@ -197,8 +201,4 @@ function partOf({ type, text, logprobs }: TextItem): object {
 
 function omitLogprobs(key: string, value: unknown): unknown {
   return key === 'logprobs' ? undefined : value;
-}
-
-function createId(prefix: string): string {
-  return `${prefix}_${randomBytes(16).toString('hex')}`;
 }

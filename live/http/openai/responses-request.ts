@@ -1,12 +1,20 @@
 /** Translates a request to `/responses` into a chat task. */
 import type { ChatMessage } from '../../inference/task.ts';
 import { joinMessages } from '../../upstream/strict-roles.ts';
-import { invalidValue, unsupportedParameter, type ApiError } from '../base/openai-errors.ts';
-import { readFields, readList, readString, typeOf, type Fields } from './openai-fields.ts';
+import { invalidValue, unsupportedParameter, type ApiError } from '../base/api-errors.ts';
+import { readFields, readList, readString, typeOf, type Fields } from '../api/api-fields.ts';
+import { chatRequest, type ApiRequest } from '../api/api-request.ts';
 import { ECHOED_FIELDS, readContent, readRole } from './openai-messages.ts';
-import { chatRequest, GENERATION_FIELDS, type ApiRequest } from './openai-requests.ts';
+import { GENERATION_FIELDS } from './openai-requests.ts';
 import type { CallerItems } from './recent-items.ts';
 import { chatNameOf, readNamespace, ResponseTools } from './responses-tools.ts';
+
+export interface ResponsesRequest extends ApiRequest {
+  /** The answer repeats these. */
+  readonly settings: object;
+  readonly tools: ResponseTools;
+  readonly mayKeepItems: boolean;
+}
 
 const STATEFUL_FIELDS = ['previous_response_id', 'conversation'];
 /** The settings that a response repeats, with their defaults. */
@@ -37,7 +45,7 @@ const FIELDS = [
 /** Together with the largest body, this stays below `MAX_PROMPT_BYTES`. */
 const MAX_REFERENCED_BYTES = 1_000_000;
 
-export function readResponsesRequest(body: unknown, recent: CallerItems): ApiRequest {
+export function readResponsesRequest(body: unknown, recent: CallerItems): ResponsesRequest {
   const fields = readFields(body, '', FIELDS);
   const stateful = STATEFUL_FIELDS.find((name) => name in fields);
   if (stateful !== undefined)
@@ -63,11 +71,9 @@ export function readResponsesRequest(body: unknown, recent: CallerItems): ApiReq
   );
   return {
     ...chatRequest(chat, messages, 'max_output_tokens'),
-    responses: {
-      settings: { ...Object.fromEntries(settings), tools: tools.offered },
-      tools,
-      mayKeepItems: fields['store'] !== false,
-    },
+    settings: { ...Object.fromEntries(settings), tools: tools.offered },
+    tools,
+    mayKeepItems: fields['store'] !== false,
   };
 }
 

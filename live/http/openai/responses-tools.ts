@@ -1,7 +1,7 @@
 /** Translates the tools of a `/responses` request into the flat list of functions that a chat has, and their names back. */
 import { createHash } from 'node:crypto';
-import { invalidValue, unsupportedParameter, type ApiError } from '../base/openai-errors.ts';
-import { readFields, readList, readString, typeOf, type Fields } from './openai-fields.ts';
+import { invalidValue, unsupportedParameter, type ApiError } from '../base/api-errors.ts';
+import { readFields, readList, readString, typeOf, type Fields } from '../api/api-fields.ts';
 
 /** A function, as the client names it. */
 export interface FunctionName {

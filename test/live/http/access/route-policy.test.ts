@@ -55,6 +55,7 @@ describe('the route policy of a node made by node init', function () {
   it('has only the intended public routes', async () => {
     const open = ROUTES.filter(({ allow }) => allow === 'public');
     expect(open.map(nameOf)).to.have.members([
+      'GET /',
       'GET /v1/health',
       'GET /v1/node',
       'POST /v1/vouchers',
@@ -117,6 +118,30 @@ describe('the route policy of a node made by node init', function () {
     expect((await call('POST /openai/v1/completions', swapped)).text).to.contain(
       'does not match the signed hash',
     );
+  });
+
+  it("refuses a stranger on an Anthropic route in that API's format", async () => {
+    const { text } = await call('POST /anthropic/v1/messages', { headers: { 'x-api-key': 'sk-anything' } });
+    expect(JSON.parse(text)).to.nested.include({ type: 'error', 'error.type': 'authentication_error' });
+  });
+
+  it('names the base URL to a stranger, at the public address if there is a proxy', async () => {
+    const { users } = running.runtime!;
+    const hint = async () => JSON.parse((await call('POST /v1/messages', {})).text).error.message;
+    expect(await hint()).to.include(`https://127.0.0.1:${gate.ports.users}/anthropic`);
+    const { config } = users!;
+    users!.config = { ...config, proxy: ['127.0.0.1'], origins: ['https://ai.example'] };
+    const proxied = await hint().finally(() => (users!.config = config));
+    expect(proxied).to.include('https://ai.example/anthropic');
+  });
+
+  it('redirects / to the member page if that is on, and only on the user port', async () => {
+    const { users } = running.runtime!;
+    users!.config = { ...users!.config, memberPage: true };
+    const { status, text } = await call('GET /', {});
+    expect(status).to.equal(302);
+    expect(text).to.include('/member/');
+    expect((await call('GET /', { tlsKey: ephemeralIdentity() })).text).to.include("a gateway's user port");
   });
 
   it('limits a user, an API key and a former user to their routes', async () => {

@@ -59,6 +59,16 @@ describe('the user port with a slow client', () => {
     expect(server.headersTimeout).to.equal(60_000);
   });
 
+  it("ends a stalled body on an Anthropic route in that API's format", async () => {
+    incoming.url = '/anthropic/v1/messages';
+    await send([5_000_000, 0, 0, 0]);
+    const [reply] = await once(client, 'response');
+    expect(JSON.parse(await text(reply))).to.nested.include({
+      type: 'error',
+      'error.code': 'deadline_exceeded',
+    });
+  });
+
   for (const [verb, bytes] of Object.entries({ stalls: 0, trickles: 1_000 }))
     it(`ends a body that ${verb} after a fast start`, async () => {
       await send([5_000_000, bytes, bytes, bytes]);

@@ -4,7 +4,7 @@ import type { AddressInfo } from 'node:net';
 import { expect } from 'chai';
 import express from 'express';
 import OpenAI from 'openai';
-import { ApiReply } from '../../../../live/http/openai/openai-reply.ts';
+import { ApiReply } from '../../../../live/http/api/api-reply.ts';
 import { RecentItems } from '../../../../live/http/openai/recent-items.ts';
 import { ResponsesFormat } from '../../../../live/http/openai/responses-format.ts';
 import { readResponsesRequest } from '../../../../live/http/openai/responses-request.ts';

@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import { ApiError } from '../../../../live/http/base/openai-errors.ts';
+import { ApiError } from '../../../../live/http/base/api-errors.ts';
 import {
   readChatRequest,
   readCompletionRequest,

@@ -14,7 +14,7 @@ import { MAX_CONTENT_BYTES } from '../../devices/contents.ts';
 import { ANSWER_HEADER_BYTES, MAX_VECTOR_BYTES } from '../../devices/payloads.ts';
 import type { EmbedTask, Output, Task } from '../../inference/task.ts';
 import { reserve, reservedBytesOf, ShareUsed } from '../base/memory-shares.ts';
-import { ApiError } from '../base/openai-errors.ts';
+import { ApiError } from '../base/api-errors.ts';
 import type { BatchBill, BatchBills } from '../inference/batch-bills.ts';
 import type { RequestOutcome } from '../inference/gateway-user.ts';
 

@@ -1,5 +1,4 @@
-/** Errors in OpenAI's format: `{ error: { message, type, param, code } }`. */
-import type { Response } from 'express';
+/** The errors of the OpenAI and Anthropic routes. apis.ts writes them in each API's format. */
 import {
   ERROR_CODES,
   isDefinite,
@@ -26,7 +25,7 @@ export class ApiError extends Error {
   readonly param: string | null;
   /** The delay before a client may retry, or null if it must not. */
   readonly retryAfterMs: number | null;
-  /** The reason that a node gave, which Watershed adds to OpenAI's fields. */
+  /** The reason that a node gave, which Watershed adds to the API's own fields. */
   reason?: CodedReason;
 
   constructor(
@@ -41,11 +40,6 @@ export class ApiError extends Error {
     this.param = param;
     this.retryAfterMs = retryAfterMs;
   }
-
-  toJSON(): object {
-    const { message, status, param, code, reason } = this;
-    return { error: { message, type: typeOf(status), param, code, ...reasonField(reason ?? '') } };
-  }
 }
 
 export function invalidValue(param: string, message: string): ApiError {
@@ -57,20 +51,8 @@ export function unsupportedParameter(param: string, remedy = 'Remove it from the
 }
 
 export function unknownModel(model: string): ApiError {
-  const message = `The model ${JSON.stringify(model)} does not exist. GET /openai/v1/models lists the models.`;
+  const message = `The model ${JSON.stringify(model)} does not exist. GET /openai/v1/models and /anthropic/v1/models list the models.`;
   return new ApiError(404, 'model_not_found', message, { param: 'model' });
-}
-
-/** OpenAI clients retry 408, 409, 429 and 5xx without an idempotency key, unless `x-should-retry` forbids it. */
-export function sendApiError(response: Response, error: ApiError): void {
-  const { retryAfterMs } = error;
-  response.setHeader('x-should-retry', String(retryAfterMs !== null));
-  if (retryAfterMs !== null)
-    response.set({
-      'retry-after-ms': String(retryAfterMs),
-      'Retry-After': String(Math.ceil(retryAfterMs / 1_000)),
-    });
-  response.status(error.status).json(error);
 }
 
 /** Translates a request that ended without an answer. */
@@ -79,7 +61,7 @@ export function errorOfOutcome(ending: RequestOutcome, hasStreamed: boolean): Ap
   return Object.assign(errorOf(ending, reason, hasStreamed), reasonField(reason));
 }
 
-const OPENAI_CODES = new Map<ReasonCode | null, string>([
+const API_CODES = new Map<ReasonCode | null, string>([
   ['context-length-exceeded', 'context_length_exceeded'],
   ['unsupported-parameter', 'unsupported_parameter'],
 ]);
@@ -92,7 +74,7 @@ function errorOf(
   const name = ERROR_CODES[code] ?? 'INTERNAL';
   if (name === 'UNKNOWN_MODEL') return unknownModel(question.model);
   if (name === 'INVALID_REQUEST')
-    return new ApiError(400, OPENAI_CODES.get(codeOf(detail)) ?? 'invalid_value', explain(detail));
+    return new ApiError(400, API_CODES.get(codeOf(detail)) ?? 'invalid_value', explain(detail));
   const reasons = new Set(refused?.rejected.map(({ reason }) => reason));
   // Suggest other regions only if a node rejected the region, and not for a debt or a missing peering.
   if (name === 'NO_ELIGIBLE_NODE' && reasons.size > 0 && !reasons.has(REJECTED_REGION)) {
@@ -127,10 +109,4 @@ function causeOf(name: ErrorName, regions: string): string | undefined {
     UNKNOWN_OUTCOME: 'The gateway does not know whether the request was served.',
   };
   return causes[name];
-}
-
-function typeOf(status: number): string {
-  if (status === 403) return 'permission_error';
-  if (status === 429) return 'rate_limit_error';
-  return status >= 500 ? 'server_error' : 'invalid_request_error';
 }

@@ -1,11 +1,12 @@
-/** Writes an answer on an OpenAI route, as one JSON body or as server-sent events. */
-import { pipeline } from 'node:stream/promises';
+/** Writes an answer on an OpenAI or Anthropic route, as one JSON body or as server-sent events. */
+import { randomBytes } from 'node:crypto';
 import type { Response } from 'express';
 import type { Answer } from '../../../core/schema/kinds.ts';
 import type { Output, TextDelta, TextDetails } from '../../inference/task.ts';
 import { STREAM_HEADERS } from '../inference/answers.ts';
-import { sendApiError, type ApiError } from '../base/openai-errors.ts';
-import type { ApiRequest } from './openai-requests.ts';
+import type { ApiError } from '../base/api-errors.ts';
+import { sendApiError } from '../base/apis.ts';
+import type { ApiRequest } from './api-request.ts';
 
 export type TextOutput = Extract<Output, { kind: 'text' }>;
 export type TokenCounts = Pick<Answer, 'contextTokens' | 'generatedTokens'>;
@@ -23,8 +24,7 @@ export interface TextFormat {
 }
 
 const COMMENT = ': keep-alive\n\n';
-const JSON_TYPE = 'application/json; charset=utf-8';
-const SLICE_CHARACTERS = 256 * 1024;
+export const JSON_TYPE = 'application/json; charset=utf-8';
 
 export class ApiReply {
   /** The text that has been sent in events. */
@@ -82,30 +82,17 @@ export class ApiReply {
     else sendApiError(this.response, error);
   }
 
-  /** Encodes the vectors as the client reads them, because their JSON is up to five times their size. */
-  async sendEmbeddings(vectors: readonly Float32Array[], tokens: number): Promise<void> {
-    this.response.setHeader('Content-Type', JSON_TYPE);
-    // The only possible failure is that the client disconnects.
-    await pipeline(this.encodeEmbeddings(vectors, tokens), this.response).catch(() => undefined);
-  }
-
-  private *encodeEmbeddings(vectors: readonly Float32Array[], tokens: number): Generator<string> {
-    let text = '{"object":"list","data":[';
-    for (const [index, vector] of vectors.entries()) {
-      const embedding = this.request.isBase64
-        ? Buffer.from(vector.buffer, vector.byteOffset, vector.byteLength).toString('base64')
-        : [...vector];
-      text += (index === 0 ? '' : ',') + JSON.stringify({ object: 'embedding', index, embedding });
-      if (text.length < SLICE_CHARACTERS) continue;
-      yield text;
-      text = '';
-    }
-    const usage = { prompt_tokens: tokens, total_tokens: tokens };
-    yield `${text}],"model":${JSON.stringify(this.request.model)},"usage":${JSON.stringify(usage)}}`;
-  }
-
   /** Avoids `response.json`, which hashes the body for an ETag that no client can use. */
   private sendJson(body: object): void {
     this.response.setHeader('Content-Type', JSON_TYPE).end(JSON.stringify(body));
   }
+}
+
+/** Returns a server-sent event that is named after its data's type. */
+export function namedEvent(data: { readonly type: string; readonly [field: string]: unknown }): string {
+  return `event: ${data.type}\ndata: ${JSON.stringify(data)}\n\n`;
+}
+
+export function createId(prefix: string): string {
+  return `${prefix}_${randomBytes(16).toString('hex')}`;
 }

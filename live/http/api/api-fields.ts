@@ -1,5 +1,5 @@
-/** Reads the fields of OpenAI requests. Every error names its field. */
-import { invalidValue, unsupportedParameter } from '../base/openai-errors.ts';
+/** Reads the fields of OpenAI and Anthropic requests. Every error names its field. */
+import { invalidValue, unsupportedParameter } from '../base/api-errors.ts';
 
 export type Fields = Readonly<Record<string, unknown>>;
 
@@ -28,18 +28,21 @@ const DEFAULTS: ReadonlyMap<string, string> = new Map(
 
 /** Returns an object's fields, omitting null and default values. Throws on any remaining unknown field. */
 export function readFields(value: unknown, path: string, known: readonly string[]): Fields {
-  if (typeof value !== 'object' || value === null || Array.isArray(value))
-    throw path === ''
-      ? invalidValue('body', 'must be a JSON object, sent with Content-Type: application/json')
-      : invalidValue(path, 'must be an object');
   const fields: Record<string, unknown> = {};
-  for (const [name, field] of Object.entries(value)) {
+  for (const [name, field] of Object.entries(readObject(value, path))) {
     if (field === null || (DEFAULTS.has(name) && DEFAULTS.get(name) === JSON.stringify(field))) continue;
     if (!known.includes(name))
       throw unsupportedParameter(`${path}${path === '' ? '' : '.'}${name.slice(0, 80)}`);
     fields[name] = field;
   }
   return fields;
+}
+
+export function readObject(value: unknown, path: string): Fields {
+  if (typeof value === 'object' && value !== null && !Array.isArray(value)) return value as Fields;
+  throw path === ''
+    ? invalidValue('body', 'must be a JSON object, sent with Content-Type: application/json')
+    : invalidValue(path, 'must be an object');
 }
 
 export function readString(value: unknown, param: string): string {
