@@ -10,6 +10,7 @@ import {
   type Inferred,
   type RUN,
   type INFERRED,
+  type UPSTREAM_SLOTS,
 } from '../schema/kinds.ts';
 import type { Node, Step } from './node.ts';
 import { countRefusal, REFUSAL_LATE } from '../base/refusals.ts';
@@ -84,10 +85,13 @@ import { exceedsPromptShare, type Claim } from '../schema/shares.ts';
 import { endTurn, findJobToShed, nextTurn } from './fair-queue.ts';
 import { isLimitedHere, nextArrivalUs, rateLimitDelayUs } from './rate-limit.ts';
 import { startJobs, TOO_SLOW } from './scheduling.ts';
+import { poolOf } from './slot-pools.ts';
+import { upstreamSlotsBody } from '../schema/device-bodies.ts';
+import { MAX_MODELS } from '../schema/manifest.ts';
 import { endOrphanedJobs } from './stopping.ts';
 
 /**
- * A compute node. It runs up to `slots` inference jobs at once, by priority and then by fair share (`fair-queue.ts`).
+ * A compute node. It fills its slots (`slot-pools.ts`) with jobs, by priority and then by fair share (`fair-queue.ts`).
  *
  * This file admits and completes jobs (`jobs.ts`). `scheduling.ts` starts a job once `pod-context.ts` has its pods.
  * While it runs, `job-pieces.ts` streams its output, and `consent-watch.ts` and `stopping.ts` can end it early.
@@ -113,6 +117,7 @@ export const computeShape = record({
   evenUs: integer,
   /** The time of the next consent check for running jobs; null while no job uses pods. */
   nextCheckUs: optional(integer),
+  upstreamSlots: list(upstreamSlotsBody, MAX_MODELS),
 });
 export type Compute = Of<typeof computeShape>;
 
@@ -130,6 +135,7 @@ function createCompute(): Compute {
     answered: createDuplicateCache(),
     evenUs: 0,
     nextCheckUs: null,
+    upstreamSlots: [],
   };
 }
 
@@ -221,17 +227,28 @@ function accept(
 
 /** Returns the queued job to evict when the queue is full or the rate limit is reached, or null (R2-5, R2-13). */
 function findDisplaced(node: Node, compute: Compute, now: Now, want: Run, claim: Claim): Job | null {
+  const pool = poolOf(node, compute, want.model);
   if (isLimitedHere(node, now, want) && rateLimitDelayUs(node, compute, now) > 0)
-    return findJobToShed(compute.jobs, claim, (job) => isLimitedHere(node, now, job.want));
-  return freeCapacity(node, compute) === 0 ? findJobToShed(compute.jobs, claim) : null;
+    return findJobToShed(pool.jobs, claim, (job) => isLimitedHere(node, now, job.want));
+  return freeCapacity(node, compute, pool) === 0 ? findJobToShed(pool.jobs, claim) : null;
 }
 
 /** Evicts a queued job with OVERLOADED, so that its caller retries elsewhere or later. */
 function displace(step: Step, compute: Compute, job: Job, isOutranked: boolean): void {
   mark('job-displaced');
   compute.jobs.splice(compute.jobs.indexOf(job), 1);
-  const afterUs = Math.max(MIN_JOB_RETRY_US, roomAfterUs(step.node, compute));
+  const afterUs = Math.max(MIN_JOB_RETRY_US, roomAfterUs(step.node, compute, job.want));
   sendRefusal(step, job, OVERLOADED, afterUs, because(isOutranked ? 'queue-outranked' : 'queue-shared'));
+}
+
+export function onUpstreamSlots(
+  step: Step,
+  compute: Compute,
+  { body }: Envelope<typeof UPSTREAM_SLOTS>,
+): void {
+  const own = ownCompute(step.node, compute);
+  own.upstreamSlots = [...own.upstreamSlots.filter(({ model }) => model !== body.model), body];
+  startJobs(step, own);
 }
 
 /** A model that has read no token of a prompt after this long is considered hung. */
@@ -288,7 +305,8 @@ function finishJob(step: Step, compute: Compute, job: Job, inferred: Inferred): 
   }
   if (inferred.answer === null) {
     const { code, detail } = reasonOfFailure(inferred);
-    const afterUs = code === OVERLOADED ? Math.max(MIN_JOB_RETRY_US, roomAfterUs(node, compute)) : 0;
+    const afterUs =
+      code === OVERLOADED ? Math.max(MIN_JOB_RETRY_US, roomAfterUs(node, compute, job.want)) : 0;
     sendRefusal(step, job, code, afterUs, detail);
   } else {
     sendAnswer(step, compute, job, inferred, contextTokens);
@@ -398,7 +416,8 @@ function findReason(node: Node, compute: Compute, now: Now, want: Run, claim: Cl
 
   if (exceedsPromptShare(compute.jobs, claim, want))
     return { code: OVERLOADED, detail: because('share-used') };
-  if (freeCapacity(node, compute) === 0 && findJobToShed(compute.jobs, claim) === null)
+  const pool = poolOf(node, compute, want.model);
+  if (freeCapacity(node, compute, pool) === 0 && findJobToShed(pool.jobs, claim) === null)
     return { code: OVERLOADED, detail: because('queue-full') };
   const afterUs = isLimitedHere(node, now, want) ? rateLimitDelayUs(node, compute, now) : 0;
   if (afterUs > 0 && findDisplaced(node, compute, now, want, claim) === null)
@@ -446,19 +465,18 @@ export function onPodReadResult(step: Step, compute: Compute, envelope: Envelope
 function refuse(
   step: Step,
   compute: Compute,
-  envelope: Envelope,
+  envelope: Envelope<typeof RUN>,
   { code, detail, afterUs, reason }: JobError,
 ): void {
-  const soonestUs = afterUs ?? roomAfterUs(step.node, compute);
+  const soonestUs = afterUs ?? roomAfterUs(step.node, compute, envelope.body);
   const retryAfterUs = isRetryable(code) ? Math.max(MIN_JOB_RETRY_US, soonestUs) : 0;
   const { cluster } = step.node.config.manifest;
   const rejected = reason === undefined ? [] : [{ peer: step.node.self, cluster, reason }];
   reply(step, envelope, REFUSED, { code, retryAfterUs, detail, rejected });
 }
 
-/** Returns the expected time until a running job ends. */
-function roomAfterUs(node: Node, compute: Compute): number {
-  return Math.ceil(
-    typicalJobUs(compute.times, Math.max(0, compute.running - 1)) / Math.max(1, node.config.slots),
-  );
+/** Returns the expected time until a running job of the request's pool ends. */
+function roomAfterUs(node: Node, compute: Compute, { model }: Run): number {
+  const { running, slots } = poolOf(node, compute, model);
+  return Math.ceil(typicalJobUs(compute.times, Math.max(0, running - 1)) / Math.max(1, slots));
 }

@@ -11,6 +11,7 @@ import type { Inferred } from '../schema/kinds.ts';
 import { FAILURE_TIMED_OUT } from '../schema/infer-failures.ts';
 import type { Job } from './jobs.ts';
 import { freeCapacity } from './queue-limits.ts';
+import { poolsOf } from './slot-pools.ts';
 import { blend, countSamples, LENGTH_WINDOW, recordJob, typicalJobUs } from './service-times.ts';
 
 /** An idle node reports its service time for this long per job timed. Callers then try it again, even if it was slow. */
@@ -30,8 +31,8 @@ export function loadOf(node: Node, now: Now): Load {
   return {
     running: compute?.running ?? 0,
     queued: waiting,
-    slots: compute === null ? 0 : config.slots,
-    room: compute === null ? 0 : freeCapacity(node, compute),
+    slots: compute === null ? 0 : slotsOf(node, compute),
+    room: compute === null ? 0 : roomOf(node, compute),
     serviceUs: compute === null ? 0 : serviceUsOf(node, compute, now),
     freeMemoryBytes:
       node.models !== null
@@ -56,9 +57,19 @@ export function isLoadCurrent(node: Node, load: Load, now: Now): boolean {
   return (
     load.running === running &&
     load.queued === jobs.length - running &&
-    load.room === freeCapacity(node, compute) &&
+    load.slots === slotsOf(node, compute) &&
+    load.room === roomOf(node, compute) &&
     load.serviceUs === serviceUsOf(node, compute, now)
   );
+}
+
+function slotsOf(node: Node, compute: Compute): number {
+  return poolsOf(node, compute).reduce((sum, { slots }) => sum + slots, 0);
+}
+
+/** Callers skip a node without room, so one full pool must not hide the others. */
+function roomOf(node: Node, compute: Compute): number {
+  return poolsOf(node, compute).reduce((most, pool) => Math.max(most, freeCapacity(node, compute, pool)), 0);
 }
 
 /** Returns the sorted union of the configured (pinned) and the managed model names. */
@@ -68,17 +79,15 @@ function withManaged(pinned: readonly string[], moving: readonly string[]): stri
   return [...all].sort((left, right) => (left < right ? -1 : 1)).slice(0, MAX_MODELS);
 }
 
-function serviceUsOf(
-  { config, models }: Node,
-  { times, jobs, running, changedUs }: Compute,
-  now: Now,
-): number {
+function serviceUsOf(node: Node, compute: Compute, now: Now): number {
+  const { models } = node;
+  const { times, jobs, running, changedUs } = compute;
   const samples = countSamples(times);
   const isStale = running === 0 && now.monoUs - changedUs >= samples * TRUSTED_US_PER_SAMPLE;
   if (isStale || samples === 0) return 0;
   // A slower canary would otherwise get no requests at a light load, and they test more than trial jobs do.
   if (running === 0) for (const { isTrial } of models?.currents.values() ?? []) if (isTrial) return 0;
-  const typicalUs = typicalJobUs(times, Math.min(running, config.slots - 1));
+  const typicalUs = typicalJobUs(times, Math.min(running, slotsOf(node, compute) - 1));
   if (samples >= LENGTH_WINDOW) return typicalUs;
   // Short jobs finish first. Without the time spent on its running jobs, a new node would look fast and be flooded.
   let openUs = 0;

@@ -3,11 +3,11 @@ import { atRole, CHECK_US, type Message } from '../base/message.ts';
 import { Envelope } from '../kernel/envelope.ts';
 import { atClientOrHost, onClientReply } from '../pods/handlers.ts';
 import { watchClock } from '../pods/metadata/absence.ts';
-import { inferBody, inferredBody } from '../schema/device-bodies.ts';
+import { inferBody, inferredBody, upstreamSlotsBody } from '../schema/device-bodies.ts';
 import * as kinds from '../schema/kinds.ts';
 import { CONTROL, DEVICES, REQUESTS } from '../schema/message-classes.ts';
 import { podCheckedBody, podFoundBody } from '../schema/pod-records.ts';
-import { onInferred, onPodReadResult } from './compute.ts';
+import { onInferred, onPodReadResult, onUpstreamSlots } from './compute.ts';
 import { onConsentChecked } from './consent-watch.ts';
 import type { Node, Step } from './node.ts';
 
@@ -33,6 +33,17 @@ export const INFERENCE_MESSAGES: readonly Message<Step>[] = [
     costUs: 10,
     sentBy: 'ACCELERATOR',
     on: atCompute(onInferred),
+  },
+  {
+    kind: kinds.UPSTREAM_SLOTS,
+    operation: 'upstream-slots',
+    direction: 'ACCELERATOR → node',
+    section: 'R2-13',
+    body: upstreamSlotsBody,
+    class: DEVICES,
+    costUs: 10,
+    sentBy: 'ACCELERATOR',
+    on: atCompute(onUpstreamSlots),
   },
   {
     kind: kinds.POD_FOUND,

@@ -6,6 +6,7 @@ import type { Compute } from './compute.ts';
 import { isCrowdedOut, jobsAheadOf } from './fair-queue.ts';
 import { mayEvict, type Job } from './jobs.ts';
 import type { Node } from './node.ts';
+import { poolOf, type SlotPool } from './slot-pools.ts';
 import { baseJobUs, expectedJobUs, LEAST_SAMPLES, timesOf } from './service-times.ts';
 
 /** Admission control: how much work a compute node queues, and which jobs would only waste its time (R3-6). */
@@ -20,9 +21,9 @@ const ENGINE_MARGIN = 1.25;
 /** Most jobs end within this multiple of their expected duration. */
 export const LONG_JOB_FACTOR = 2;
 
-/** Returns the number of further jobs that the node is sure to have room for. */
-export function freeCapacity({ config }: Node, { jobs, times }: Compute): number {
-  const { slots, queueLimit, isQueueElastic } = config;
+/** Returns the number of further jobs that a pool is sure to have room for. */
+export function freeCapacity({ config }: Node, { times }: Compute, { jobs, slots }: SlotPool): number {
+  const { queueLimit, isQueueElastic } = config;
   if (jobs.length < slots + queueLimit) return slots + queueLimit - jobs.length;
   if (isQueueElastic !== true || jobs.length >= slots + ELASTIC_JOBS) return 0;
   let workUs = 0;
@@ -34,13 +35,14 @@ export function freeCapacity({ config }: Node, { jobs, times }: Compute): number
  * Returns true if a new job would queue for so long, at the node or inside its engine, that it would miss its deadline.
  * A job that need not queue is always accepted: its answer may be short, and running it corrects a high estimate.
  */
-export function wouldMissDeadline({ config }: Node, compute: Compute, want: Run, claim: Claim): boolean {
-  const { slots } = config;
-  const { jobs, times } = compute;
+export function wouldMissDeadline(node: Node, compute: Compute, want: Run, claim: Claim): boolean {
+  const pool = poolOf(node, compute, want.model);
+  const { jobs, slots } = pool;
+  const { times } = compute;
   const { priority } = claim;
   if ((timesOf(times, want.model)?.samples ?? 0) < LEAST_SAMPLES) return false;
   if (jobs.length < slots)
-    return priority !== LIFELINE && isEngineTooSlow(compute, want) && !isCrowdedOut(jobs, claim);
+    return priority !== LIFELINE && isEngineTooSlow(compute, pool, want) && !isCrowdedOut(jobs, claim);
   if (priority === LIFELINE && mayEvict(jobs, priority)) return false;
   let workUs = 0;
   for (const job of jobsAheadOf(jobs, claim, slots)) workUs += expectedJobUs(times, job.want, slots - 1);
@@ -54,7 +56,7 @@ export function wouldMissDeadline({ config }: Node, compute: Compute, want: Run,
  * wait. The node sees only that its jobs have become much slower. The engine is then at its highest throughput, so a new
  * job ends after as many intervals between answers as there are jobs (Little's law).
  */
-function isEngineTooSlow({ jobs, times, running, answerGapUs }: Compute, want: Run): boolean {
+function isEngineTooSlow({ times, answerGapUs }: Compute, { jobs, running }: SlotPool, want: Run): boolean {
   // Engines serve in order, so no job before one that has produced output is still waiting.
   const mayWait = running - 1 - jobs.findLastIndex(({ pieces }) => pieces !== null);
   if (mayWait < LEAST_CROWD || !timesOf(times, want.model)!.isCongested) return false;
@@ -75,7 +77,12 @@ function isEngineTooSlow({ jobs, times, running, answerGapUs }: Compute, want: R
  * answer, and a job of the same priority has much more. Otherwise every job of a long queue would start just too late.
  * A job never yields to the backlog of a heavier member.
  */
-export function shouldYieldSlot({ jobs, times, running }: Compute, job: Job, { monoUs }: Now): boolean {
+export function shouldYieldSlot(
+  { times }: Compute,
+  { jobs, running }: SlotPool,
+  job: Job,
+  { monoUs }: Now,
+): boolean {
   const { want, priority, acceptedUs, deadlineUs } = job;
   const leftUs = deadlineUs - monoUs;
   if (want.isStreamed === true || job.budgetTokens !== null || monoUs - acceptedUs < leftUs / 4) return false;

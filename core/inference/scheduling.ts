@@ -22,6 +22,7 @@ import { countRunning } from './load.ts';
 import type { Step } from './node.ts';
 import { hasPods } from './pod-context.ts';
 import { shouldYieldSlot } from './queue-limits.ts';
+import { poolOf } from './slot-pools.ts';
 
 export const TOO_SLOW = { code: OVERLOADED, detail: because('queue-too-slow'), reason: REJECTED_NOT_SOONER };
 
@@ -36,8 +37,15 @@ export function startJobs(step: Step, compute: Compute): void {
   }
 
   let waiting = jobs.filter(({ isStarted }) => !isStarted);
-  while (waiting.length > 0 && compute.running < node.config.slots) {
-    const job = chooseNextJob(jobs, waiting, node.config.slots);
+  while (waiting.length > 0) {
+    const pool = poolOf(node, compute, waiting[0].want.model);
+    const rivals = pool.jobs === jobs ? waiting : waiting.filter((one) => pool.jobs.includes(one));
+    if (pool.running >= pool.slots) {
+      if (rivals.length === waiting.length) return;
+      waiting = waiting.filter((one) => !rivals.includes(one));
+      continue;
+    }
+    const job = chooseNextJob(pool.jobs, rivals, pool.slots);
     const { model } = job.want;
     const version = findVersion(node, model, now);
     if (refuseIfUnfit(step, compute, job, version)) jobs.splice(jobs.indexOf(job), 1);
@@ -58,7 +66,7 @@ export function startJobs(step: Step, compute: Compute): void {
 /** Sends a refusal and returns true if a job whose turn has come should no longer run. */
 function refuseIfUnfit(step: Step, compute: Compute, job: Job, version: string | null): boolean {
   const { node, now } = step;
-  if (shouldYieldSlot(compute, job, now)) {
+  if (shouldYieldSlot(compute, poolOf(node, compute, job.want.model), job, now)) {
     const rejected = [{ peer: node.self, cluster: node.config.manifest.cluster, reason: TOO_SLOW.reason }];
     sendRefusal(step, job, OVERLOADED, MIN_JOB_RETRY_US, TOO_SLOW.detail, rejected);
   } else if (ownTrust(node, now) < minTrustOf(job.want.minTrust, job.want.pods.length > 0)) {

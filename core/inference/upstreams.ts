@@ -5,7 +5,7 @@ import { because, type Reason } from '../wording/reason.ts';
 
 /** Residency rules for models that an upstream server computes (R5.3-4). The caller checks the node's own region. */
 
-function upstreamOf({ upstreams }: NodeConfig, model: string): Upstream | undefined {
+export function upstreamOf({ upstreams }: NodeConfig, model: string): Upstream | undefined {
   return upstreams?.find((upstream) => upstream.model === model);
 }
 

@@ -112,7 +112,7 @@ export interface NodeConfig {
   /** The models that this node downloads and keeps at their publishers' stable version. */
   readonly wantedModels: readonly string[];
   readonly modelDiskBytes: number;
-  /** The maximum numbers of running and of queued jobs. */
+  /** The maximum numbers of running and of queued jobs. Each upstream server has slots and a queue of its own. */
   readonly slots: number;
   readonly queueLimit: number;
   /** True if the queue may exceed `queueLimit` while it holds little work. Set unless the operator chose a limit. */

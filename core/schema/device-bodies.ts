@@ -76,6 +76,9 @@ const inferredFields = record({
   /** How long the job waited for the accelerator's memory. It is not part of `computedUs`. Null: not at all, or unknown. */
   waitedUs: trailingField(integer),
 });
+/** The number of jobs that a model's upstream server runs at once. The driver sends it again whenever it changes. */
+export const upstreamSlotsBody = record({ model: text(128), slots: integer });
+export type UpstreamSlots = Of<typeof upstreamSlotsBody>;
 export const signBody = record({ hash: text(128) });
 export const signedBody = record({ signature: text(256) });
 /** Asks the driver to connect to an address and verify the key of the node there. A null `peer` accepts any node. */

@@ -16,6 +16,7 @@ import type {
   Loaded,
   Infer,
   Inferred,
+  UpstreamSlots,
   Noted,
   Sign,
   Signed,
@@ -211,6 +212,7 @@ declare module '../kernel/payload.ts' {
     [kinds.LOADED]: Loaded;
     [kinds.INFER]: Infer;
     [kinds.INFERRED]: Inferred;
+    [kinds.UPSTREAM_SLOTS]: UpstreamSlots;
     [kinds.NOTED]: Noted;
     [kinds.SIGN]: Sign;
     [kinds.SIGNED]: Signed;

@@ -140,6 +140,7 @@ export const LOAD = kindOf('DEVICE', 2);
 export const LOADED = kindOf('DEVICE', 3);
 export const INFER = kindOf('DEVICE', 4);
 export const INFERRED = kindOf('DEVICE', 5);
+export const UPSTREAM_SLOTS = kindOf('DEVICE', 39);
 export const NOTED = kindOf('DEVICE', 6);
 export const SIGN = kindOf('DEVICE', 7);
 export const SIGNED = kindOf('DEVICE', 8);
