@@ -12,6 +12,7 @@ import { printGovernance } from './governance-status.ts';
 import { fingerprintOf } from '../../core/board/shapes.ts';
 import { NEXT_STEP } from '../../live/ops/problem.ts';
 import { describeRoute } from '../../live/ops/model-routes.ts';
+import { describeAbilities } from '../../live/ops/upstream-status.ts';
 import { describeLimit, describeSpace } from '../../live/ops/pod-limit-checks.ts';
 import { counted, formatNumber, formatBytes } from '../../formats/quantity-text.ts';
 
@@ -80,8 +81,10 @@ function print(found: NodeStatus): void {
     printLine(
       `  ${escapeControls(model.name)}: ${model.state}${model.commit === null ? '' : `, commit ${model.commit}`}`,
     );
-  for (const upstream of found.upstreams)
+  for (const upstream of found.upstreams) {
     printLine(`  ${escapeControls(upstream.model)}: ${upstream.state}, upstream (${upstream.server})`);
+    for (const line of describeAbilities(upstream)) printLine(`    ${line}`);
+  }
   if (found.routes.length > 0) console.log("\nMembers' requests:");
   for (const route of found.routes)
     printLine(`  ${escapeControls(`${route.model}: ${describeRoute(route)}`)}`);

@@ -17,7 +17,7 @@ import type { LoadModel, ModelLoaded } from '../../core/schema/model-bodies.ts';
 import { hashBytes, type Identity } from '../base/identity.ts';
 import type { Backend } from '../inference/task.ts';
 import { unpackModel } from '../models/archive.ts';
-import type { Accelerator } from './accelerator.ts';
+import type { Accelerator, ModelDescription } from './accelerator.ts';
 import type { Contents } from './contents.ts';
 import type { Device, Respond } from './device.ts';
 import { InferenceJobs, shortenError, type Route } from './inference-jobs.ts';
@@ -67,6 +67,13 @@ export class AcceleratorDevice implements Device {
           .then(() => respond(MODEL_UNLOADED, { id }));
       }
     }
+  }
+
+  /** Describes a pinned model, whose version is '', or a published version. Undefined unless it is loaded. */
+  describe(model: string, version: string): ModelDescription | undefined {
+    const { accelerator } = this.options;
+    const name = version === '' ? model : nameOf(version);
+    return accelerator?.modelNames.includes(name) ? accelerator.describe(name) : undefined;
   }
 
   private route({ model, version }: Infer): Route {

@@ -212,6 +212,7 @@ const INVALID_REASONS = {
   context_length_exceeded: 'context-length-exceeded',
   unsupported_parameter: 'unsupported-parameter',
   invalid_value: 'invalid-value',
+  invalid_model_output: 'invalid-model-output',
 } as const;
 
 function failureOfError(provider: string, error: unknown): Inferred {

@@ -15,6 +15,8 @@ import { formatEndpoint, PUBLISHED, REMOTE, type Endpoint } from './settings-sch
 import type { NodeSettings } from './settings.ts';
 import { TRUST_LEVELS } from '../../core/trust/attestation.ts';
 
+const DEFAULT_SLOTS = 8;
+
 export interface NodeParts {
   readonly folder: string;
   readonly identity: Identity;
@@ -38,6 +40,7 @@ export function liveConfigOf(
   for (const { model } of upstreams) known.set(model, known.get(model) ?? 0);
   for (const [model, { source, memory }] of listed)
     if (source !== PUBLISHED) known.set(model, memory || (known.get(model) ?? 0));
+  const slots = compute === undefined ? 1 : (compute.slots ?? DEFAULT_SLOTS);
   const node: NodeConfig = {
     ...documents,
     manifest: manifestOf(settings, cluster, ids.peerOf(identity.id)),
@@ -51,7 +54,7 @@ export function liveConfigOf(
     installedModels: [...models.map((model) => model.name), ...upstreams.map(({ model }) => model)].sort(),
     wantedModels: listed.filter(([, { source }]) => source === PUBLISHED).map(([model]) => model),
     modelDiskBytes: compute?.disk ?? 50e9,
-    slots: compute?.slots ?? 1,
+    slots,
     queueLimit: compute === undefined ? 0 : (compute.queue ?? 16),
     isQueueElastic: compute?.queue === undefined,
     obeysOperators: launch !== undefined,
@@ -66,9 +69,9 @@ export function liveConfigOf(
     ...(compute?.promptCache !== undefined && { promptCacheBytes: compute.promptCache }),
     ...(compute?.device !== undefined && { device: compute.device }),
     ...(compute?.contextLimit !== undefined && { contextLimit: compute.contextLimit }),
-    ...(compute?.kvCache !== undefined && { kvCacheBytes: compute.kvCache, kvCacheSlots: compute.slots }),
+    ...(compute?.kvCache !== undefined && { kvCacheBytes: compute.kvCache, kvCacheSlots: slots }),
     models,
-    ...(upstreams.length > 0 && { upstreams }),
+    ...(upstreams.length > 0 && withUpstreamSlots(settings)),
     roster: keys.map(([{ id, publicKey }, label]) => ({ id, name: label, cluster, publicKey })),
     node: writeNodeConfig(node, ids),
     journals: { ...JOURNAL_LIMITS, bytes: settings.journals },
@@ -94,6 +97,18 @@ export function liveConfigOf(
     },
     journals: { bytes: settings.journals, parts: launch.journalParts },
   };
+}
+
+/**
+ * On a node without local models, `compute.slots` is the default for its upstreams' `slots`. The default value is no
+ * statement about a server, even where node.yaml spells it out.
+ */
+function withUpstreamSlots({ compute, models, upstreams }: NodeSettings): Partial<LiveConfig> {
+  const slots = compute?.slots;
+  const hasLocalModel = Object.values(models).some(({ source }) => source !== REMOTE);
+  if (slots === undefined || hasLocalModel) return { upstreams };
+  if (slots === DEFAULT_SLOTS) return { upstreams, unusedSlots: slots };
+  return { upstreams: upstreams.map((upstream) => ({ slots, ...upstream })) };
 }
 
 function manifestOf(settings: NodeSettings, cluster: string, id: Peer): Manifest {

@@ -123,7 +123,7 @@ export const settingsSchema = mapField('a node', {
     provider: choiceField('the device', ['cpu', 'webgpu', 'cuda']).default('cpu'),
     device: countField('the index of the CUDA device', 0, 1_023).optional(),
     threads: countField('CPU threads per model', 1, 1_024).default(1),
-    slots: countField('concurrent jobs', 1, 4_096).default(8),
+    slots: countField('concurrent jobs', 1, 4_096).optional(),
     queue: countField('waiting jobs', 0, 100_000).optional(),
     contextLimit: countField('tokens in a prompt and its answer', 2, 100_000_000).optional(),
     kvCache: sizeField(

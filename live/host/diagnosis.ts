@@ -1,6 +1,7 @@
 /** Turns the facts about a node into problems, each with a remedy. It performs no I/O. */
 import { join } from 'node:path';
 import { counted } from '../../formats/quantity-text.ts';
+import { checkUpstream } from '../ops/upstream-status.ts';
 import { MAX_CLOCK_ERROR_MS } from '../base/signed-request.ts';
 import { checkExpiries, type Expiry } from './expiry.ts';
 import { checkHandovers } from './handover-checks.ts';
@@ -335,19 +336,8 @@ function* checkModels({ folder, report }: Facts): Generator<Problem> {
   }
 }
 
-function* checkUpstreams({ report }: Facts): Generator<Problem> {
-  for (const { model, state, problem } of report?.upstreams ?? []) {
-    const remedy = "If this persists, read the upstream server's log.";
-    if (state === 'loading') yield warning('model', `The upstream of ${model} is still loading.`, remedy);
-    if (state === 'degraded')
-      yield warning('model', `The last request for ${model} failed: ${problem}.`, remedy);
-    if (state === 'down')
-      yield error(
-        'model',
-        `Model ${model} is unavailable: ${problem}.`,
-        'The node keeps trying. Restart it if you change node.yaml or the API key.',
-      );
-  }
+function checkUpstreams({ report }: Facts): Problem[] {
+  return (report?.upstreams ?? []).flatMap((upstream) => [...checkUpstream(upstream)]);
 }
 
 function* checkUpkeep({ folder, report, members, isKeyExposed }: Facts): Generator<Problem> {

@@ -64,18 +64,11 @@ export class HealthLog {
   }
 
   private watchUpstream(upstream: Upstream): void {
-    let isWarned = upstream.config.reusePrefix === true || upstream.config.type === 'embedding';
     upstream.watch(({ state, problem }) => {
       const { model, server } = upstream.config;
       const condition = state === 'down' ? 'unusable' : state;
       if (problem !== null) return this.log.warn({ model }, `the upstream is ${condition}: ${problem}`);
-      this.log.info({ model, server }, 'the upstream is up');
-      if (isWarned || server !== 'ollama') return;
-      isWarned = true;
-      this.log.warn(
-        { model },
-        "all callers share Ollama's prompt cache, which cannot be turned off; use llama.cpp or vLLM to isolate them",
-      );
+      this.log.info({ model, server, ...upstream.abilities }, 'the upstream is up');
     });
   }
 

@@ -87,7 +87,7 @@ ${section(
   memory: ${yaml(memory)}
   provider: cpu # or webgpu or cuda
   threads: 1 # CPU threads per model
-  slots: 8 # concurrent requests, which run in batches
+  # slots: 8 # concurrent requests for local models, which run in batches
   # queue: 16 # a fixed limit on waiting requests; by default, 20s of work
   # contextLimit: 8192 # tokens per request; by default, the model's limit
   # kvCache: 4GB # memory for each language model's running requests
@@ -153,7 +153,9 @@ function upstreamText({ model, url, upstreamModel }: InitChoices['upstreams'][nu
   - model: ${yaml(model)}
     url: ${yaml(url)}
     upstreamModel: ${yaml(upstreamModel)}
-    # apiKeyFile: upstream.key`;
+    # apiKeyFile: upstream.key
+    # slots: 4 # requests that the server runs at once; by default, asked or assumed
+    # context: 32768 # tokens per request; by default, asked or chosen`;
 }
 
 /** Comments out a section that the node does not use, so that it still serves as an example. */

@@ -26,11 +26,9 @@ import { listClockNotes, listEndedNotices } from '../ops/notice-notes.ts';
 import type { Note, Problem } from '../ops/problem.ts';
 import { listRecordNotes } from '../ops/record-notes.ts';
 import { listReplicaNotes } from '../ops/replica-notes.ts';
-import { listUpstreamNotes } from '../ops/upstream-notes.ts';
+import { listUpstreamNotes, reportUpstream, type UpstreamReport } from '../ops/upstream-status.ts';
 import { rosterOf } from '../node/roster.ts';
 import type { Diagnosis } from '../ops/service-check.ts';
-import type { UpstreamConfig } from '../upstream/config.ts';
-import type { HealthReport } from '../upstream/health.ts';
 import type { AdminHost } from './admin-host.ts';
 import { readDocuments } from '../folder/documents.ts';
 import { expiriesOf, expiriesOfNode, type Expiry } from './expiry.ts';
@@ -55,8 +53,6 @@ export interface MemberReport {
   /** Why this member's release cannot work with this node's, or null. */
   readonly incompatibility: string | null;
 }
-
-export type UpstreamReport = HealthReport & Pick<UpstreamConfig, 'model' | 'server'>;
 
 export interface BillingReport {
   /** Why this gateway marks its bills as possibly incomplete, or null. */
@@ -191,11 +187,7 @@ export async function reportRunning(host: AdminHost): Promise<NodeReport> {
     standing: isRemoved(config.genesis, node.self) ? 'removed' : departure,
     members: [...members.values()],
     expiries: expiriesOfNode(live),
-    upstreams: [...live.upstreams].map(([model, one]) => ({
-      model,
-      server: one.config.server,
-      ...one.health.report,
-    })),
+    upstreams: [...live.upstreams.values()].map(reportUpstream),
     ...(isStarted(node) && {
       governance: { votes: openVotesOf(live), warnings: governanceWarningsOf(live) },
     }),
@@ -215,7 +207,7 @@ export async function reportRunning(host: AdminHost): Promise<NodeReport> {
       ...listEndedNotices(node, live.driver.readClocks()),
       ...listClockNotes(node, live.driver.readClocks(), resolve(folder)),
       ...listRecordNotes(live),
-      ...listUpstreamNotes(live.upstreams.values()),
+      ...listUpstreamNotes(live.upstreams.values(), live.config.unusedSlots),
       ...(mismatch ? [{ code: 'certificate-name', ...mismatch } as const] : []),
     ],
     isDiskFull: live.room.isFull,

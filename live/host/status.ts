@@ -3,19 +3,14 @@ import { X509Certificate } from 'node:crypto';
 import { existsSync, readdirSync, readFileSync, statfsSync, statSync } from 'node:fs';
 import { basename, join, resolve } from 'node:path';
 import { KeyError, readIdentity, type Identity } from '../base/identity.ts';
+import type { UpstreamReport } from '../ops/upstream-status.ts';
 import { listDamagedLogs } from '../devices/record-log.ts';
 import { AdminError, callAdmin, NodeNotRunning, OtherProtocol } from '../folder/admin-socket.ts';
 import { diagnose, type Facts, type Problem } from './diagnosis.ts';
 import type { Expiry } from './expiry.ts';
 import { describeDeniedFiles, findDeniedFiles } from './file-access.ts';
 import { addressOf, portsOf } from '../folder/node-config.ts';
-import {
-  reportRunning,
-  reportStored,
-  type BillingReport,
-  type NodeReport,
-  type UpstreamReport,
-} from './node-report.ts';
+import { reportRunning, reportStored, type BillingReport, type NodeReport } from './node-report.ts';
 import { UPGRADE_ADVICE } from '../net/greeting.ts';
 import type { CapacityReport } from '../ops/capacity-log.ts';
 import type { GovernanceReport } from '../ops/governance-report.ts';

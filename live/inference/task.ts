@@ -182,9 +182,10 @@ export type InvalidRequestCode =
   | 'context_length_exceeded'
   | 'unsupported_parameter'
   | 'invalid_value'
+  | 'invalid_model_output'
   | 'over_budget';
 
-/** A client error (R5.3-7). Journals store the message, so it never quotes the request. Limit: 160 ASCII characters. */
+/** A refusal that says nothing of the node's health (R5.3-7). Journals store the message, so it never quotes the request. Limit: 200 ASCII characters. */
 export class InvalidRequest extends Error {
   override readonly name = 'InvalidRequest';
   readonly code: InvalidRequestCode;

@@ -50,6 +50,8 @@ export interface LiveConfig extends ComputeOptions {
   readonly promptCacheBytes?: number;
   /** The OpenAI-compatible servers that compute some of this node's models. */
   readonly upstreams?: readonly UpstreamConfig[];
+  /** The value of `compute.slots`, if node.yaml has one that applies to none of the node's models. */
+  readonly unusedSlots?: number;
   /** The keys whose names are known at boot. Each id is checked against its key. */
   readonly roster: readonly RosterEntry[];
   /** NodeConfig with ids in place of peers. */

@@ -1,3 +1,5 @@
+export type ModelCapability = 'chat' | 'embeddings' | 'tools' | 'reasoning' | 'images';
+
 /** What happens to an ordinary member's request for a model. */
 export interface ListedRoute {
   readonly model: string;
@@ -5,6 +7,10 @@ export interface ListedRoute {
   readonly state: 'routed' | 'blocked' | 'unknown';
   /** The nodes and peered clusters that would get the request. */
   readonly via: readonly string[];
+  /** The smallest context among the cluster's nodes that serve the model. Absent if none of them has reported one. */
+  readonly contextTokens?: number;
+  /** The capabilities that those nodes have in common. Absent if none of them has reported any. */
+  readonly capabilities?: readonly ModelCapability[];
   /** Empty unless the model is blocked. */
   readonly obstacles: readonly { readonly rule: string; readonly cause: string; readonly remedy: string }[];
   /** Set if the model is blocked only by the default regions or trust level, which an API request can override. */

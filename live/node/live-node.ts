@@ -15,6 +15,7 @@ import {
   DIALLED,
   NOTE_LIED,
   NOTE_POD_DAMAGED,
+  UPSTREAM_SLOTS,
   VERIFIED,
   type Dialled,
   type NOTED,
@@ -44,6 +45,9 @@ import { isKnownNode, knownPeersOf } from '../net/standing.ts';
 import { NO_ADDRESS } from '../../core/schema/admission-documents.ts';
 import { Transport } from '../net/transport.ts';
 import { readUpstreams, type UpstreamConfig } from '../upstream/config.ts';
+import { ContextChoices } from '../upstream/context-choices.ts';
+import { findVersion } from '../../core/models/model-host.ts';
+import type { ModelDescription } from '../inference/model.ts';
 import { Upstream } from '../upstream/upstream.ts';
 import { VERSION } from '../../core/node/version.ts';
 import type { ScrubEvents } from '../devices/folder-scrub.ts';
@@ -140,10 +144,10 @@ export class LiveNode {
   private readonly boot: Boot;
   private readonly events: LiveNodeEvents;
   private readonly podBlobs: PodBlobs;
-  private hasCheckedChunks = false;
+  private hasBeenReady = false;
   private readonly keys: Keys;
   private readonly network: Device;
-  private readonly acceleratorDevice: Device;
+  private readonly acceleratorDevice: AcceleratorDevice;
 
   /** Opens the node's devices and port without booting it. Rejects on a bad folder, configuration, model or port. */
   static async open(folder: string, config: LiveConfig, events: LiveNodeEvents): Promise<LiveNode> {
@@ -183,7 +187,9 @@ export class LiveNode {
     this.names = namesOf(config.roster);
     if (!this.ids.knows(this.identity.id)) throw new Error(`${config.name}: its key is not on the roster`);
     const upstreams = readUpstreams(config.upstreams);
-    this.upstreams = new Map(upstreams.map((upstream) => [upstream.model, new Upstream(upstream)]));
+    const choices = new ContextChoices(folder);
+    this.upstreams = new Map(upstreams.map((entry) => [entry.model, new Upstream(entry, {}, choices)]));
+    for (const upstream of this.upstreams.values()) upstream.onSlots = () => this.reportSlots();
     const nodeJson = withUpstreams(fieldsOf(config.node, 'node'), upstreams, regionOf(config));
     const nodeConfig = readNodeConfig(nodeJson, this.ids);
     const self = this.ids.peerOf(this.identity.id);
@@ -292,6 +298,12 @@ export class LiveNode {
     return 'ledger' in this.disk.loss;
   }
 
+  /** Describes the version of a local model that would serve a request now. */
+  describeLocalModel(model: string): ModelDescription | undefined {
+    const version = findVersion(this.driver.node, model, this.driver.readClocks());
+    return version === null ? undefined : this.acceleratorDevice.describe(model, version);
+  }
+
   /** Repairs what is damaged on disk, apart from chunks. Returns false if some damage remains. */
   async verifyDisk(): Promise<boolean> {
     await this.keys.repairAll();
@@ -323,8 +335,9 @@ export class LiveNode {
 
   private afterTurn(): void {
     if (this.contents.pods.size > 0) this.contents.pods.collectSoon();
-    if (this.hasCheckedChunks || this.driver.node.phase !== READY) return;
-    this.hasCheckedChunks = true;
+    if (this.hasBeenReady || this.driver.node.phase !== READY) return;
+    this.hasBeenReady = true;
+    this.reportSlots();
     this.disk.checkChunks();
     this.disk.scrub!.start();
   }
@@ -356,6 +369,17 @@ export class LiveNode {
   private reportBadContent({ from, origin, originBoot, n, attempt }: Envelope): void {
     const body: CorruptContent = { peer: from };
     this.notifyCore({ kind: CONTENT_FALSE, origin, originBoot, n, attempt, body });
+  }
+
+  /** Tells the core how many jobs each upstream runs at once, where that has changed. */
+  private reportSlots(): void {
+    const { phase, compute, self } = this.driver.node;
+    if (phase !== READY || compute === null) return;
+    for (const [model, { abilities }] of this.upstreams) {
+      const { slots } = abilities;
+      if (compute.upstreamSlots.some((known) => known.model === model && known.slots === slots)) continue;
+      this.notifyCore({ kind: UPSTREAM_SLOTS, from: ACCELERATOR, origin: self, body: { model, slots } });
+    }
   }
 
   /** Tells the core that a peer refused a connection. */

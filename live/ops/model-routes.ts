@@ -25,6 +25,7 @@ import {
   type MemberView,
   type PeeringView,
 } from './cluster-view.ts';
+import { commonAbilities } from './model-abilities.ts';
 import { advisePath, describePath, lacksPath } from './path-checks.ts';
 import { dueTo, error, idsOf, listNames, shellWord, warning, type Problem } from './problem.ts';
 import { MEMBER_TRUST } from './service-report.ts';
@@ -80,7 +81,8 @@ export function routeModels(view: ClusterView): ModelRoute[] {
     ...members.flatMap(({ pinned, report }) => report?.configured ?? pinned),
     ...peerings.flatMap(({ imports }) => imports),
   ]);
-  return [...models].sort().map((model) => {
+  const abilities = members.flatMap(({ report }) => report?.abilities ?? []);
+  const routeOf = (model: string): ModelRoute => {
     const paths = gateways.flatMap((gateway) =>
       gateway.report === null
         ? { via: '', obstacles: null }
@@ -102,7 +104,11 @@ export function routeModels(view: ClusterView): ModelRoute[] {
       afterRecovery,
       ...(isOverridable && { isOverridable }),
     };
-  });
+  };
+  return [...models].sort().map((model) => ({
+    ...routeOf(model),
+    ...commonAbilities(abilities.filter((one) => one.model === model)),
+  }));
 }
 
 function canOverride({ rule }: Obstacle): boolean {

@@ -39,7 +39,9 @@ export interface Note extends Pick<Finding, 'message' | 'remedy'> {
     | 'clock-unconfirmed'
     | 'certificate-name'
     | 'record-unsigned'
-    | 'upstream-name';
+    | 'upstream-name'
+    | 'upstream-context'
+    | 'upstream-slots';
 }
 
 /** Starts the second part of a remedy, which `node status` prints on a new line. */

@@ -13,6 +13,7 @@ import type { LiveNode } from '../node/live-node.ts';
 import { countReplicas, countShortfall } from '../node/pod-counts.ts';
 import { listAdmittedHosts } from '../node/roster.ts';
 import { listUnreached, unreachedSchema } from './missing-paths.ts';
+import { abilitiesOfModel, modelAbilitiesSchema } from './model-abilities.ts';
 import { amountSchema, textSchema } from './neighbours.ts';
 import { billingSumOf } from '../../core/economy/ledger/billing-sum.ts';
 import { archiveOf, councilArchiveOf } from './decision-height.ts';
@@ -44,6 +45,8 @@ export const serviceReportSchema = z.object({
   /** The models that the node serves now, and those that its owner has configured or pulled. */
   offered: names,
   configured: names,
+  /** One entry for each offered model. */
+  abilities: z.array(modelAbilitiesSchema).max(256),
   upstreams: z.array(z.object({ model: textSchema, region: textSchema, state: textSchema })).max(256),
   /** A bridge's sessions with the bridges of peered clusters. */
   sessions: z.array(
@@ -105,6 +108,7 @@ export function reportService(live: LiveNode, settings: ServiceSettings): Servic
     configured: [
       ...new Set([...settings.models, ...installedModels, ...(node.models?.currents.keys() ?? [])]),
     ],
+    abilities: load.installedModels.map((model) => abilitiesOfModel(live, model)),
     upstreams: (upstreams ?? []).map(({ model, region }) => ({
       model,
       region,

@@ -9,7 +9,15 @@ import {
   type ToolCall,
 } from '../inference/task.ts';
 import { isObject, objectsIn } from './config.ts';
-import { errorOf, hiddenOllama, malformed, parseObject, UpstreamError } from './errors.ts';
+import {
+  errorOf,
+  FaultyOutput,
+  hiddenOllama,
+  malformed,
+  parseObject,
+  repeatedToken,
+  UpstreamError,
+} from './errors.ts';
 import type { GenerateTask } from './openai-dialect.ts';
 
 export interface TokenCounts {
@@ -68,6 +76,11 @@ export class CompletionStream {
     return this.finishReason === undefined && this.generatedTokens >= this.limitTokens;
   }
 
+  /** True once a client may have received a part of the answer, which rules out a second attempt. */
+  get hasDelivered(): boolean {
+    return this.onText !== undefined && this.sentDeltas > 0;
+  }
+
   get details(): TextDetails {
     return detailsOf(this.reasoning.taken, this.logprobs);
   }
@@ -89,9 +102,18 @@ export class CompletionStream {
     if (this.partialLine.length + this.eventData.length > MAX_CHARACTERS)
       throw malformed('an event is too long');
     if (this.outputCharacters > MAX_CHARACTERS)
-      throw new UpstreamError(
-        `the upstream server's answer exceeds ${MAX_CHARACTERS} characters; set max_tokens`,
-      );
+      throw new FaultyOutput(`the model's answer exceeds ${MAX_CHARACTERS} characters; set max_tokens`);
+    this.flush();
+  }
+
+  /** Throws if the response has ended before the answer. */
+  checkEnd(): void {
+    if (this.finishReason === undefined)
+      throw new UpstreamError("the upstream server's stream ended without a finish reason");
+  }
+
+  /** Passes on the output that has been read. */
+  flush(): void {
     if (this.deltas === this.sentDeltas || this.isHeld) return;
 
     const text = this.content.take();
@@ -133,6 +155,7 @@ export class CompletionStream {
     this.counts = countsOf(event) ?? this.counts;
     const choice: unknown = Array.isArray(event['choices']) ? event['choices'][0] : undefined;
     if (!isObject(choice)) return;
+    if (choice['finish_reason'] === 'repetition') throw repeatedToken();
     if (choice['finish_reason']) {
       this.finishReason = FINISH_REASONS.find((reason) => reason === choice['finish_reason']);
       // For example, vLLM ends with `abort` when it shuts down.

@@ -15,6 +15,8 @@ import { createDecoder } from '../../formats/text-encoding.ts';
 
 const MODEL_TYPES = ['chat', 'completion', 'embedding'] as const;
 const SERVERS = ['generic', 'llama.cpp', 'vllm', 'ollama'] as const;
+export const CAPABILITIES = ['tools', 'reasoning', 'images'] as const;
+export type Capability = (typeof CAPABILITIES)[number];
 
 /** An item of `upstreams` in a node's node.yaml. */
 export interface UpstreamConfig {
@@ -31,6 +33,12 @@ export interface UpstreamConfig {
   /** The region in which the server processes requests. On loopback, it defaults to the node's region. */
   readonly region?: string;
   readonly mayReceivePods: boolean;
+  /** The most tokens in a prompt and its answer. Ollama loads the model with it. */
+  readonly context?: number;
+  /** The number of requests that the server runs at once. */
+  readonly slots?: number;
+  /** Replaces the capabilities that the server reports. */
+  readonly capabilities?: readonly Capability[];
   /** Lets requests use the server's prompt cache (R6.1-7). */
   readonly reusePrefix?: boolean;
   /** Timeout since the last byte from the server. */
@@ -65,6 +73,9 @@ const STORED_KEYS = [
   'server',
   'region',
   'mayReceivePods',
+  'context',
+  'slots',
+  'capabilities',
   'reusePrefix',
   'silenceSeconds',
   'apiKeyEnv',
@@ -181,6 +192,11 @@ function readEntry(json: unknown, place: string, keys: readonly string[]): Upstr
     choices.find((one) => one === (json[key] ?? choices[0])) ??
     fail(key, `expected one of ${choices.join(', ')}`);
   const has = (key: string): boolean => json[key] !== undefined;
+  const count = (key: string, least: number, most: number): number => {
+    const value = json[key] as number;
+    const isValid = Number.isInteger(value) && value >= least && value <= most;
+    return isValid ? value : fail(key, `expected a whole number from ${least} to ${most}`);
+  };
 
   const model = text('model', /^\S+$/, "the model's name in the federation", MAX_NAME_BYTES);
   const url = URL.parse(text('url', /^https?:\/\//i, 'a base URL, e.g. http://127.0.0.1:8080/v1'));
@@ -196,7 +212,9 @@ function readEntry(json: unknown, place: string, keys: readonly string[]): Upstr
     if (!has('region'))
       fail('region', 'a server that is not on loopback must declare its region, e.g. eu/fr');
   }
-  const { mayReceivePods = false, reusePrefix = false, silenceSeconds, nodes } = json;
+  const { mayReceivePods = false, reusePrefix = false, silenceSeconds, nodes, capabilities } = json;
+  if (capabilities !== undefined && !isCapabilityList(capabilities))
+    fail('capabilities', `expected a list of any of ${CAPABILITIES.join(', ')}, e.g. [tools]`);
   if (typeof mayReceivePods !== 'boolean') fail('mayReceivePods', 'expected true or false');
   if (typeof reusePrefix !== 'boolean') fail('reusePrefix', 'expected true or false');
   if (reusePrefix && mayReceivePods && json['server'] !== 'vllm')
@@ -222,6 +240,9 @@ function readEntry(json: unknown, place: string, keys: readonly string[]): Upstr
     type: choice('type', MODEL_TYPES),
     server: choice('server', SERVERS),
     mayReceivePods,
+    ...(has('context') && { context: count('context', 2, 100_000_000) }),
+    ...(has('slots') && { slots: count('slots', 1, 4_096) }),
+    ...(capabilities !== undefined && { capabilities }),
     ...(reusePrefix && { reusePrefix }),
     ...(typeof silenceSeconds === 'number' && { silenceSeconds }),
     ...(has('region') && {
@@ -292,6 +313,10 @@ export function objectsIn(list: unknown): Record<string, unknown>[] {
 
 function isNameList(value: unknown): value is string[] {
   return Array.isArray(value) && value.length > 0 && value.every((name) => typeof name === 'string');
+}
+
+function isCapabilityList(value: unknown): value is Capability[] {
+  return Array.isArray(value) && value.every((name: Capability) => CAPABILITIES.includes(name));
 }
 
 function codeOf(error: unknown): string {

@@ -1,6 +1,6 @@
 /** Maps upstream errors to fixed messages. The server's own text is never copied: it may quote a prompt or API key. */
 import { InvalidRequest, UPSTREAM_FIELDS } from '../inference/task.ts';
-import { isObject } from './config.ts';
+import { isObject, type Capability } from './config.ts';
 
 /** A failure of the server or of the connection. The request may be retried on another node. */
 export class UpstreamError extends Error {
@@ -29,18 +29,32 @@ export class TemplateRejection extends InvalidRequest {}
 
 /** The request does not fit. Some servers count the token limit too, and may accept the same prompt without it. */
 export class LengthRejection extends InvalidRequest {
-  /** The model's context, if it is known. */
+  /** The model's context and the prompt's length, if they are known. */
   readonly contextTokens: number | undefined;
+  readonly promptTokens: number | undefined;
 
-  constructor(contextTokens: number | undefined) {
+  constructor(contextTokens: number | undefined, promptTokens?: number) {
+    const input = promptTokens === undefined ? 'input' : `input of ${promptTokens} tokens`;
     const size = contextTokens === undefined ? '' : ` of ${contextTokens} tokens`;
     super(
       'context_length_exceeded',
-      `the input exceeds the upstream model's context length${size}; shorten it`,
+      `the ${input} exceeds the upstream model's context length${size}; shorten it`,
     );
     this.contextTokens = contextTokens;
+    this.promptTokens = promptTokens;
   }
 }
+
+/** The model does not take the requested reasoning effort. It may accept the same request without one. */
+export class EffortRejection extends InvalidRequest {}
+
+/** The server works, but has stopped an answer because of what the model wrote. */
+export class FaultyOutput extends Error {
+  override readonly name = 'FaultyOutput';
+}
+
+/** llama.cpp has stopped all of its running jobs, because together they filled its context. */
+export class ContextFull extends UpstreamBusy {}
 
 const PARAMETERS = [
   ...UPSTREAM_FIELDS,
@@ -61,11 +75,13 @@ const LIMIT_EXCEEDED = /^max_(completion_)?tokens(=\d+ cannot be greater than| i
 /** The context in the errors of vLLM and OpenAI, and of llama.cpp. */
 const CONTEXT_SIZE =
   /(?:maximum (?:context|model) length (?:is|of) |max_model_len=(?:max_total_tokens=)?|available context size \()(\d{1,8})\b/;
+/** The prompt's length in the errors of llama.cpp, and of vLLM and OpenAI. */
+const PROMPT_SIZE = /(?:request \(|(?:contains|has|resulted in) )(\d{1,9}) (?:input )?tokens/;
 /** llama.cpp reports an overlong embedding input with status 500. */
 const BATCH_EXCEEDED = /^input \(\d+ tokens\) is too large to process|^input is too large to process/;
 /** llama.cpp and Ollama use status 500 for malformed tools, schemas and options, and for messages that the model cannot read. */
 const UNPARSABLE =
-  /^Failed to parse (tools|tool call arguments|messages)|^image input is not supported|^invalid (JSON schema in )?format|^option "\w+" must be/;
+  /^Failed to parse (tools|tool call arguments|messages)|^invalid (JSON schema in )?format|^option "\w+" must be/;
 /** vLLM returns only the template's own words, while llama.cpp adds a prefix. */
 const TEMPLATE_REJECTED =
   /Jinja Exception: |roles must alternate|no user query found|system (role|messages?) (must|(is |are )?not supported)|(unexpected|expected last) role/i;
@@ -75,6 +91,16 @@ const MISCONFIGURED =
 /** vLLM rejects valid tools with status 400 unless it was started with these options. */
 const TOOLS_DISABLED =
   /^("auto" tool choice|tool_choice=.{0,200}) requires --(enable-auto-tool-choice|tool-call-parser)/;
+
+/** Ollama's and llama.cpp's words for a model without tools, and those of llama.cpp and vLLM for one without images. */
+const NO_TOOLS = /does not support tools|^tools param requires --jinja/;
+const NO_IMAGES = /^image input is not supported|is not a multimodal model|^At most 0 image/;
+const EFFORT_REJECTED =
+  /does not support thinking|^(invalid )?think value|reasoning[_ ]effort.{0,100}(not supported|unsupported)|(unsupported|unexpected).{0,100}reasoning[_ ]effort/i;
+/** The errors of llama.cpp's parser of answers, and of the parsers that Ollama has for each family of models. */
+const OUTPUT_UNPARSABLE =
+  /does not match the expected .{0,40} format|Failed to parse input at pos|Invalid diff: |tool[ _](call|argument|invocation|parameter|name)|function (name|call)|XML|^(failed to parse|invalid (argument|object entry)|required argument|tool .{1,100} (not found|is not declared))/;
+const OUT_OF_MEMORY = /requires more system memory|out of memory|insufficient memory/i;
 
 /** Converts an error response, or an error event in a stream. `body` is the parsed JSON, if there was any. */
 export function errorOf(status: number, body: unknown): Error {
@@ -90,11 +116,25 @@ export function errorOf(status: number, body: unknown): Error {
   if ((code === 429 && !labels.includes('insufficient_quota')) || message.startsWith('server busy'))
     return new UpstreamBusy('the upstream server is overloaded; retry later', 429);
   if (TOOLS_DISABLED.test(message))
-    return new UpstreamError(
+    return new InvalidRequest(
+      'unsupported_parameter',
       "the upstream server has tool calls turned off; the node's operator must start it with --enable-auto-tool-choice and --tool-call-parser",
     );
+  if (NO_TOOLS.test(message)) return missingCapability('tools');
+  if (NO_IMAGES.test(message)) return missingCapability('images');
+  if (EFFORT_REJECTED.test(message))
+    return new EffortRejection(
+      'unsupported_parameter',
+      'this model does not support this setting for reasoning; omit it',
+    );
+  if (message.includes('Context size has been exceeded'))
+    return new ContextFull("the upstream server's running requests have filled its context; retry later");
+  if (message.includes('token repeat limit reached')) return repeatedToken();
   if (isClientError && (CONTEXT_EXCEEDED.test(labels) || LIMIT_EXCEEDED.test(message)))
-    return new LengthRejection(Number(CONTEXT_SIZE.exec(message)?.[1]) || undefined);
+    return new LengthRejection(
+      Number(CONTEXT_SIZE.exec(message)?.[1]) || undefined,
+      Number(PROMPT_SIZE.exec(message)?.[1]) || undefined,
+    );
   if (code === 413 || BATCH_EXCEEDED.test(message))
     return new InvalidRequest(
       'context_length_exceeded',
@@ -112,6 +152,15 @@ export function errorOf(status: number, body: unknown): Error {
       `the upstream server rejected ${parameter ?? 'the request'} (HTTP ${code}); check the request's parameters`,
     );
   }
+  if ((code === 200 || code === 500) && OUTPUT_UNPARSABLE.test(message))
+    return new FaultyOutput(
+      'the model wrote a tool call or an answer that cannot be parsed; ask again, or use another model',
+    );
+  if (OUT_OF_MEMORY.test(message))
+    return new UpstreamError(
+      "the upstream server has too little memory for the model; the node's operator must lower its context or use a smaller model",
+      code,
+    );
   if (status === 200)
     return new UpstreamError('the upstream server reported an error in its response; see its log');
   return new UpstreamError(`the upstream server returned HTTP ${status}; ${remedyOf(status)}`, status);
@@ -138,6 +187,19 @@ export function describeFailure(error: Error, upstreamModel: string): string {
   return mayBeMisnamed ? `${error.message} (upstreamModel is ${name})` : error.message;
 }
 
+export function missingCapability(capability: Capability): InvalidRequest {
+  return new InvalidRequest(
+    'unsupported_parameter',
+    `this model does not support ${capability}; remove them from the request, or use another model`,
+  );
+}
+
+export function repeatedToken(): FaultyOutput {
+  return new FaultyOutput(
+    'the model kept repeating itself, so the server stopped it; ask again, or use another model',
+  );
+}
+
 export function hiddenOllama(): UpstreamError {
   return new UpstreamError(
     "Ollama's /v1 routes silently drop text; set server: ollama, with a url at which its /api routes are reachable",
@@ -156,4 +218,15 @@ export function parseObject(text: string): Record<string, unknown> | undefined {
   } catch {
     return undefined;
   }
+}
+
+export function overBudget(promptTokens: number, budgetTokens: number): InvalidRequest {
+  return new InvalidRequest(
+    'over_budget',
+    `the prompt has ${promptTokens} tokens and the remaining budget is ${budgetTokens}; raise the budget`,
+  );
+}
+
+export function missingUsage(): UpstreamError {
+  return new UpstreamError('the upstream server reported no token usage, so the request cannot be metered');
 }

@@ -3,6 +3,10 @@
 /** A failed job is reported for this long, unless a job succeeds or the server restarts. */
 const FAILURE_MEMORY_MS = 5 * 60_000;
 
+/** A request that did not fit is reported for this long. */
+const OVERFLOW_MEMORY_MS = 60 * 60_000;
+const MAX_OVERFLOWS = 10_000;
+
 export interface HealthReport {
   /** `down`: the last probe failed. `degraded`: it passed, but the last job failed. */
   readonly state: 'loading' | 'up' | 'degraded' | 'down';
@@ -13,6 +17,17 @@ export class Health {
   report: HealthReport = { state: 'loading', problem: null };
   onChange: (report: HealthReport) => void = () => undefined;
   private failedMs = 0;
+  private overflowsMs: number[] = [];
+
+  /** The number of requests of the last hour that exceeded the context. */
+  get overflows(): number {
+    this.overflowsMs = this.overflowsMs.filter((ms) => performance.now() - ms < OVERFLOW_MEMORY_MS);
+    return this.overflowsMs.length;
+  }
+
+  noteOverflow(): void {
+    if (this.overflows < MAX_OVERFLOWS) this.overflowsMs.push(performance.now());
+  }
 
   noteProbe(problem: string | null): void {
     if (problem !== null) this.set('down', problem);

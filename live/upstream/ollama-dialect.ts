@@ -2,11 +2,15 @@
 import { InvalidRequest, type ChatMessage, type EmbedTask, type UpstreamFields } from '../inference/task.ts';
 import { CompletionStream } from './completion-stream.ts';
 import { isObject, objectsIn } from './config.ts';
-import { errorOf, malformed, parseObject } from './errors.ts';
+import { errorOf, malformed, parseObject, repeatedToken } from './errors.ts';
+import type { LoadOptions } from './ollama-model.ts';
 import { forcedTool, type GenerateTask } from './openai-dialect.ts';
 
-export function ollamaEmbeddingRequest({ inputs, dimensions, truncate }: EmbedTask, model: string): object {
-  return { model, input: inputs, dimensions, truncate: truncate === true };
+export function ollamaEmbeddingRequest(
+  { inputs, dimensions, truncate }: EmbedTask,
+  { model, options }: LoadOptions,
+): object {
+  return { model, options, input: inputs, dimensions, truncate: truncate === true };
 }
 
 /** Converts a response of `/api/embed` to OpenAI's format. */
@@ -20,7 +24,7 @@ export function fromOllamaEmbeddings({
   return { data, usage: { prompt_tokens: prompt_eval_count } };
 }
 
-export function ollamaRequest(task: GenerateTask, maxTokens: number, model: string): object {
+export function ollamaRequest(task: GenerateTask, maxTokens: number, load: LoadOptions): object {
   const { temperature, topP, seed, stop, logprobs } = task.sampling;
   const fields = { ...task.upstream, ...forcedTool(task.upstream) };
   for (const name of ['logit_bias', 'verbosity'] as const)
@@ -29,16 +33,15 @@ export function ollamaRequest(task: GenerateTask, maxTokens: number, model: stri
   const repeat_penalty = fields.repeat_penalty ?? fields.repetition_penalty;
   const numbers = { top_k, min_p, typical_p, frequency_penalty, presence_penalty, repeat_penalty };
   return {
-    model,
+    ...load,
     truncate: false,
-    // Otherwise, Ollama discards the start of the prompt when the answer fills the context.
-    shift: false,
     ...(task.kind === 'chat' ? { messages: messagesOf(task.messages) } : { prompt: task.prompt, raw: true }),
     tools: fields.tool_choice === 'none' ? undefined : fields.tools,
     format: formatOf(fields.response_format),
     think: thinkOf(fields),
     ...(logprobs !== undefined && { logprobs: true, top_logprobs: logprobs }),
     options: {
+      ...load.options,
       ...numbers,
       temperature,
       top_p: topP,
@@ -58,11 +61,18 @@ function formatOf(format: unknown): unknown {
   return schema;
 }
 
+/** The levels that every release of Ollama accepts. */
+const NEAREST_EFFORTS = new Map<unknown, string>([
+  ['minimal', 'low'],
+  ['xhigh', 'high'],
+  ['max', 'high'],
+]);
+
 function thinkOf({ reasoning_effort: effort, chat_template_kwargs: given }: UpstreamFields): unknown {
   const { enable_thinking: isEnabled, ...others } = isObject(given) ? given : {};
   if (Object.keys(others).length > 0) throw unsupported('chat_template_kwargs other than enable_thinking');
   if (effort === 'none' || isEnabled === false) return false;
-  return effort === 'minimal' ? 'low' : (effort ?? isEnabled);
+  return NEAREST_EFFORTS.get(effort) ?? effort ?? isEnabled;
 }
 
 function messagesOf(messages: readonly ChatMessage[]): object[] {
@@ -85,7 +95,7 @@ function messagesOf(messages: readonly ChatMessage[]): object[] {
   }));
 }
 
-export function unsupported(what: string): InvalidRequest {
+function unsupported(what: string): InvalidRequest {
   return new InvalidRequest(
     'unsupported_parameter',
     `this model runs on Ollama and does not support ${what}`,
@@ -96,6 +106,11 @@ export function unsupported(what: string): InvalidRequest {
 export class OllamaStream extends CompletionStream {
   private readonly fields = { ...this.task.upstream, ...forcedTool(this.task.upstream) };
   private callCount = 0;
+
+  /** Some releases end a response in this way when the model repeats one token. A failure of the server has an error line. */
+  override checkEnd(): void {
+    if (this.finishReason === undefined) throw repeatedToken();
+  }
 
   protected override readLine(line: string): void {
     if (line === '') return;

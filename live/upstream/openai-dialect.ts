@@ -15,12 +15,14 @@ export type GenerateTask = Extract<Task, { kind: 'chat' | 'complete' }>;
 export function embeddingRequest(
   { inputs, dimensions, truncate }: EmbedTask,
   config: UpstreamConfig,
+  salt: string | undefined,
 ): object {
   return {
     model: config.upstreamModel,
     input: inputs,
     encoding_format: 'base64',
     dimensions,
+    ...(config.server === 'vllm' && { cache_salt: salt ?? randomUUID() }),
     ...(truncate && config.server === 'vllm' && { truncate_prompt_tokens: -1 }),
   };
 }

@@ -1,6 +1,6 @@
 /** Requests that identify and check a server. None of them contains a prompt or generates a token. */
-import { isCount } from './completion-stream.ts';
-import { isLoopback, objectsIn, type UpstreamConfig } from './config.ts';
+import { positive, type Reported } from './abilities.ts';
+import { CAPABILITIES, isLoopback, isObject, objectsIn, type UpstreamConfig } from './config.ts';
 import type { Connection } from './connection.ts';
 import { hiddenOllama, MissingModel, parseObject, UpstreamError } from './errors.ts';
 
@@ -15,6 +15,7 @@ interface Identification {
   readonly server: Server | undefined;
   /** The names that the server lists, if `upstreamModel` is not among them and only a request can show whether it works. */
   readonly otherNames?: readonly string[];
+  readonly reported?: Reported | undefined;
 }
 
 /** Identifies the server by its list of models. Rejects with UpstreamError if it is down or refuses the API key. */
@@ -45,18 +46,53 @@ export async function identify(
   if (own?.['owned_by'] === namespace) return { server: 'ollama' };
   const otherNames = own ? [] : models.map(({ id }) => id).filter((id) => typeof id === 'string');
   if (owner === 'llamacpp') {
-    // llama.cpp lists its models without checking the API key.
-    await connection.read(`${rootPath}/props`, undefined, signal).catch(ignoreMissingRoute);
-    return { server: 'llama.cpp', otherNames };
+    const reported = await inspectLlama(connection, upstreamModel, own ?? models[0]!, signal);
+    return { server: 'llama.cpp', otherNames, reported };
   }
+  const contextTokens = positive(own?.['max_model_len'] ?? own?.['context_length']);
+  const reported = contextTokens === undefined ? undefined : { contextTokens };
   if (owner === 'vllm') {
     if (own === undefined) throw new MissingModel();
-    return { server: 'vllm' };
+    return { server: 'vllm', reported };
   }
-  return (await hasOllamaPage()) ? { server: 'ollama' } : { server: undefined, otherNames };
+  return (await hasOllamaPage()) ? { server: 'ollama' } : { server: undefined, otherNames, reported };
 }
 
-function ignoreErrorStatus(error: UpstreamError): void {
+/** Reads llama.cpp's properties. Unlike its list of models, they need the API key. */
+async function inspectLlama(
+  connection: Connection,
+  upstreamModel: string,
+  { meta }: Record<string, unknown>,
+  signal?: AbortSignal,
+): Promise<Reported | undefined> {
+  const read = async (query: string): Promise<Record<string, unknown> | undefined> =>
+    parseObject(
+      await connection
+        .read(`${connection.rootPath}/props${query}`, undefined, signal)
+        .catch(ignoreMissingRoute),
+    );
+  let props = await read('');
+  // A router knows a model's properties only while it is loaded, and loading it for a probe would evict another.
+  if (props?.['role'] === 'router')
+    props = await read(`?model=${encodeURIComponent(upstreamModel)}&autoload=false`).catch(() => undefined);
+  const { default_generation_settings: settings, chat_template_caps: caps, modalities } = props ?? {};
+  const contextTokens = positive(isObject(settings) && settings['n_ctx']);
+  if (props === undefined || contextTokens === undefined) return undefined;
+  const has = {
+    tools: isObject(caps) && (caps['supports_tools'] === true || caps['supports_tool_calls'] === true),
+    reasoning: /think|reasoning/i.test(String(props['chat_template'])),
+    images: isObject(modalities) && modalities['vision'] === true,
+  };
+  const trainedTokens = positive(isObject(meta) && meta['n_ctx_train']) ?? Infinity;
+  return {
+    contextTokens,
+    contextLimit: contextTokens >= trainedTokens ? 'model' : 'server',
+    slots: positive(props['total_slots']),
+    capabilities: isObject(caps) ? CAPABILITIES.filter((capability) => has[capability]) : undefined,
+  };
+}
+
+export function ignoreErrorStatus(error: UpstreamError): void {
   if (error.status === undefined) throw error;
 }
 
@@ -72,12 +108,12 @@ function ignoreMissingRoute(error: UpstreamError): string {
   return '';
 }
 
-/** Returns the model's capabilities. Rejects with UpstreamError if Ollama could drop text or break a residency rule. */
+/** Returns the model's description. Rejects with UpstreamError if Ollama could drop text or break a residency rule. */
 export async function inspectOllama(
   connection: Connection,
   config: UpstreamConfig,
   signal?: AbortSignal,
-): Promise<readonly unknown[]> {
+): Promise<Record<string, unknown>> {
   const api = `${connection.rootPath}/api`;
   const { version } =
     parseObject(await connection.read(`${api}/version`, undefined, signal).catch(ignoreMissingRoute)) ?? {};
@@ -96,20 +132,7 @@ export async function inspectOllama(
   );
   if (shown === undefined) throw hiddenOllama();
   if (shown['remote_host']) checkCloudRegion(config);
-  return Array.isArray(shown['capabilities']) ? shown['capabilities'] : [];
-}
-
-/** Returns the context with which Ollama has loaded the model, if it says. Its errors do not state it. Never rejects. */
-export async function readOllamaContext(
-  connection: Connection,
-  { upstreamModel }: UpstreamConfig,
-  signal?: AbortSignal,
-): Promise<number | undefined> {
-  const listing = await connection.read(`${connection.rootPath}/api/ps`, undefined, signal).catch(() => '');
-  const loaded = objectsIn(parseObject(listing)?.['models']);
-  const own = loaded.find(({ name }) => name === upstreamModel || name === `${upstreamModel}:latest`);
-  const tokens = own?.['context_length'];
-  return isCount(tokens) && tokens > 0 ? tokens : undefined;
+  return shown;
 }
 
 /** Rejects a cloud model by its name, which also works if a local proxy hides Ollama. */

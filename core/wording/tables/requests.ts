@@ -76,10 +76,11 @@ export const REQUESTS = {
     'the nodes with this model are below the minimum trust level of the request; lower it, or ask an operator to promote one',
   'no-node-in-regions': (regions: string) =>
     `no node in the allowed regions can serve the request: ${regions}`,
-  // Accelerators. The first four carry the message of a model's backend.
+  // Accelerators. The first five carry the message of a model's backend.
   'context-length-exceeded': (message: string) => message,
   'unsupported-parameter': (message: string) => message,
   'invalid-value': (message: string) => message,
+  'invalid-model-output': (message: string) => message,
   'upstream-failed': (message: string) => message,
   'model-failed': 'the model failed',
   'prompt-too-long': 'the prompt is longer than the context of the model',

@@ -54,9 +54,9 @@ export function apiRouter(
     response.json(describeList(await usableModels(live, request)));
   });
   // Some clients encode the slash in a model's name, and others do not.
-  router.get('/v1/models/*name', (request, response) => {
+  router.get('/v1/models/*name', async (request, response) => {
     const name = request.params.name.join('/');
-    const model = knownModels(live).find((known) => known.name === name);
+    const model = (await knownModels(live, request)).find((known) => known.name === name);
     if (model === undefined) throw unknownModel(name);
     response.json(describeModel(model));
   });

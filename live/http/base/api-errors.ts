@@ -64,6 +64,7 @@ export function errorOfOutcome(ending: RequestOutcome, hasStreamed: boolean): Ap
 const API_CODES = new Map<ReasonCode | null, string>([
   ['context-length-exceeded', 'context_length_exceeded'],
   ['unsupported-parameter', 'unsupported_parameter'],
+  ['invalid-model-output', 'invalid_model_output'],
 ]);
 
 function errorOf(
