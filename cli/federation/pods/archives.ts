@@ -27,7 +27,14 @@ import { printError } from '../../terminal/lines.ts';
 import { checkOutput, writeOutput } from '../../terminal/files.ts';
 import { pathInFolder } from './local-disk.ts';
 import { describeEncryptionAndRetention } from './policy-options.ts';
-import { endProgress, printDetails, saveStream, SHOW_PROGRESS, warnOfStaleRead } from './transfers.ts';
+import {
+  endProgress,
+  printDetails,
+  saveStream,
+  SHOW_PROGRESS,
+  warnOfSingleReplica,
+  warnOfStaleRead,
+} from './transfers.ts';
 import { confirmDestruction, type YesOption } from '../../terminal/confirm.ts';
 import { UsageError, USAGE, REFUSED } from '../../terminal/usage.ts';
 import { printJson } from '../../terminal/json.ts';
@@ -190,10 +197,7 @@ export async function importArchive(
   console.log(`${name}: ${contentsOf(archive)}, ${wasThere ? 'already present' : 'written'}`);
   console.log(`policy ${policy.terms.version}: home region ${policy.terms.homeRegion}`);
   for (const line of describeEncryptionAndRetention(policy.terms.policy)) console.log(line);
-  if (isFragile)
-    console.log(
-      'Warning: only one replica exists. Other hosts may be full, unavailable or excluded by the policy.',
-    );
+  if (isFragile) warnOfSingleReplica();
   if (requestsLeftOut > 0)
     printError(`Omitted ${counted(requestsLeftOut, 'request')} for consent that you have not answered.`);
   return 0;

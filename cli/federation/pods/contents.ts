@@ -21,7 +21,7 @@ import { printError, printLine } from '../../terminal/lines.ts';
 import { UsageError, REFUSED } from '../../terminal/usage.ts';
 import { pathInFolder } from './local-disk.ts';
 import { SeenFiles } from './seen-files.ts';
-import { endProgress, saveStream, SHOW_PROGRESS, warnOfStaleRead } from './transfers.ts';
+import { endProgress, saveStream, SHOW_PROGRESS, warnOfSingleReplica, warnOfStaleRead } from './transfers.ts';
 import { counted } from '../../../formats/quantity-text.ts';
 
 export interface WriteOptions {
@@ -85,10 +85,7 @@ export async function writePod(
   records.update(pod.number, { vector: [...vector] });
   await noteSeen(owner, options.owner, path, { ...file, sizeBytes: source.size, sha256 });
   console.log(`${name}: ${counted(source.size, 'byte')} written at ${primary}`);
-  if (isFragile)
-    console.log(
-      'Warning: only one replica exists. Other hosts may be full, unavailable or excluded by the policy.',
-    );
+  if (isFragile) warnOfSingleReplica();
   return 0;
 }
 

@@ -111,3 +111,9 @@ export async function saveStream(
     endProgress();
   }
 }
+
+export function warnOfSingleReplica(): void {
+  console.log(
+    'Warning: only one replica exists. Other hosts may be full, unavailable or excluded by the policy.',
+  );
+}
