@@ -32,7 +32,7 @@ import { checkOutput, readInput, readJsonInput, writeOutput } from '../terminal/
 import { ADDRESS_PATTERN } from '../connection/targets.ts';
 import { gatewaysAt, identityFor } from '../connection/owner.ts';
 import { warnIfIncomplete } from './incomplete.ts';
-import { createKey, listKeys, revokeKey } from './keys.ts';
+import { createKey, listKeys, revokeKey, showKeySettings } from './keys.ts';
 import { describePrices } from './prices.ts';
 import { DEFAULT_OWNER, UsageError, REFUSED, EXIT_TEMPORARY_FAILURE } from '../terminal/usage.ts';
 import { askStanding, isLockRefusal, warnOfMeasures } from '../connection/standing.ts';
@@ -51,6 +51,7 @@ const VERBS = {
   createKey,
   listKeys,
   revokeKey,
+  showKeySettings,
   ask,
   recover,
   account: showAccount,

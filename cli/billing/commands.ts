@@ -72,8 +72,13 @@ function addKeyCommands(program: CliCommand): void {
       'Manage API keys',
       'An API key lets a program, such as an OpenAI client, run inference on your account. It can do nothing else.',
     )
-    .examples('key create laptop', 'key list', 'key revoke laptop');
-  addAccountCommand(key, 'create', 'Create an API key', 'The key is printed once, and is not stored.')
+    .examples('key create laptop', 'key settings laptop', 'key list', 'key revoke laptop');
+  addAccountCommand(
+    key,
+    'create',
+    'Create an API key',
+    'The key is printed once, and is not stored. Settings for applications follow on standard error.',
+  )
     .argument('<name>', 'your name for the key')
     .option(
       '--region <region>',
@@ -84,8 +89,19 @@ function addKeyCommands(program: CliCommand): void {
     .option('--quota <tokens>', 'tokens that the key may use in all (default: no limit)', wholeNumber)
     .option('--rate <requests>', 'requests a minute at each gateway', positiveNumber, 60)
     .option('--expires <duration>', 'lifetime, at most 366d', '90d')
+    .jsonOption('print the key and its settings as JSON')
     .examples('key create laptop', 'key create demo --region eu --quota 100000 --expires 7d')
     .action(accountAction('createKey'));
+  addAccountCommand(
+    key,
+    'settings',
+    'Print settings for applications',
+    "The settings have the gateway's address, and the models that the key may use with their current context.",
+  )
+    .argument('<key>', 'name of the key, or the start of its id')
+    .jsonOption()
+    .examples('key settings laptop')
+    .action(accountAction('showKeySettings'));
   addAccountCommand(
     key,
     'list',

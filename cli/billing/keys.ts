@@ -16,6 +16,10 @@ import { gatewaysAt, identityFor } from '../connection/owner.ts';
 import { alignColumns, COLUMNS, escapeControls, printError, printLine } from '../terminal/lines.ts';
 import { UsageError } from '../terminal/usage.ts';
 import { formatNumber } from '../../formats/quantity-text.ts';
+import { printJson } from '../terminal/json.ts';
+import { fetchSettings, formatSettings } from './key-settings.ts';
+
+const NO_SUCH_KEY = 'you have no API key with this id or name; see watershed key list';
 
 interface KeyOptions {
   readonly federation?: string;
@@ -37,14 +41,40 @@ function clientOf({ owner, federation }: KeyOptions): ApiKeyClient {
 
 export async function createKey(name: string, options: CreateOptions): Promise<number> {
   const limits = readLimits(name, options);
-  const { id, token, grant } = await clientOf(options).create(limits);
+  const client = clientOf(options);
+  const { id, token, grant } = await client.create(limits);
+  const shortId = id.slice(0, SHORT_ID);
   // Only the token goes to standard output, so that a script can capture it.
-  console.log(token);
-  printError(`Created API key ${id.slice(0, SHORT_ID)}. Copy it now: it cannot be shown again.`);
+  if (!options.json) console.log(token);
+  printError(`Created API key ${shortId}. Copy it now: it cannot be shown again.`);
   const quota =
     grant.quotaTokens === null ? 'no quota' : `a quota of ${formatNumber(grant.quotaTokens)} tokens`;
   printError(`It has ${quota}, and is limited to ${describeLimits(grant)}.`);
+  // The key exists and cannot be shown again, so the command succeeds even without its settings.
+  const settings = await fetchSettings(client, id, options.owner).catch((error: Error) => {
+    printError(`Cannot show the settings for applications: ${error.message}`);
+    return null;
+  });
+  if (options.json)
+    printJson({ ...keyToJson({ id, status: 'active', spentTokens: 0, grant }), key: token, settings });
+  else if (settings !== null) console.error(`\n${formatSettings(settings)}\n`);
+  printError(`To print the key's settings later: watershed key settings ${shortId}`);
   return 0;
+}
+
+export async function showKeySettings(word: string, options: KeyOptions): Promise<number> {
+  const client = clientOf(options);
+  const { id, status } = findKey(await client.list(), word, NO_SUCH_KEY);
+  if (hasEnded(status))
+    throw new UsageError(`this API key is ${status}; create another with watershed key create NAME`);
+  const settings = await fetchSettings(client, id, options.owner);
+  if (options.json) printJson(settings);
+  else console.log(formatSettings(settings));
+  return 0;
+}
+
+function hasEnded(status: ListedKey['status']): boolean {
+  return status === 'revoked' || status === 'expired';
 }
 
 function readLimits(name: string, { region, minTrust, quota, rate, expires }: CreateOptions): KeyLimits {
@@ -122,11 +152,7 @@ function keyToJson({ id, status, spentTokens, grant }: ListedKey): object {
 
 export async function revokeKey(word: string, options: KeyOptions): Promise<number> {
   const client = clientOf(options);
-  const { id, grant } = findKey(
-    await client.list(),
-    word,
-    'you have no API key with this id or name; see watershed key list',
-  );
+  const { id, grant } = findKey(await client.list(), word, NO_SUCH_KEY);
   await client.revoke(grant).catch(explain('some gateways may still accept the key; run this command again'));
   const seconds = KEY_LEASE_US / 1_000_000;
   printLine(`Revoked API key ${id.slice(0, SHORT_ID)} (${escapeControls(grant.label)}).`);
@@ -141,7 +167,7 @@ export function findKey(keys: readonly ListedKey[], word: string, ifNone: string
     ({ id, grant }) => grant.label === word.normalize() || (prefix !== undefined && id.startsWith(prefix)),
   );
   // A key's name can be reused after the key is revoked or expires.
-  const open = matches.filter(({ status }) => status !== 'revoked' && status !== 'expired');
+  const open = matches.filter(({ status }) => !hasEnded(status));
   const found = open.length > 0 ? open : matches.slice(-1);
   if (found.length === 1) return found[0]!;
   if (found.length === 0) throw new UsageError(ifNone);

@@ -135,6 +135,16 @@ export async function fetchPinnedCertificate(url: URL, signal?: AbortSignal): Pr
   }
 }
 
+/** Returns the certificates that this process trusts for a URL in place of the public authorities. */
+export async function findPrivateCertificates(url: URL): Promise<string[]> {
+  const pem = await fetchPinnedCertificate(url);
+  return pem === null ? (givenCertificatesOf(url) ?? []) : [pem];
+}
+
+function givenCertificatesOf({ protocol, origin }: URL): string[] | undefined {
+  return protocol === 'https:' ? (trusted.get(origin) ?? trusted.get(ANY_ORIGIN)) : undefined;
+}
+
 /** Rejects like `fetch`, with the reason in the error's `cause`. `silentMs` is the longest pause to allow for. */
 export async function clientFetch(
   target: string | URL,
@@ -142,7 +152,7 @@ export async function clientFetch(
   silentMs = 0,
 ): Promise<Response> {
   const url = new URL(target);
-  const ca = url.protocol === 'https:' ? (trusted.get(url.origin) ?? trusted.get(ANY_ORIGIN)) : undefined;
+  const ca = givenCertificatesOf(url);
   try {
     const response = await (ca === undefined && pinOf(url) === undefined && silentMs < FETCH_SILENT_MS
       ? fetch(url, init as RequestInit)

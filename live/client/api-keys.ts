@@ -13,7 +13,8 @@ import { createSecret, formatToken } from '../base/api-token.ts';
 import { LiveIds, signHash, type Identity } from '../base/identity.ts';
 import { fromJson, toJson } from '../base/json-shape.ts';
 import type { KeysResponse } from '../http/access/keys-http.ts';
-import { GatewayCalls, GatewayRefused } from './gateway-calls.ts';
+import { GatewayCalls, GatewayRefused, type Gateway } from './gateway-calls.ts';
+import { readKeyAccess, type KeyAccess } from './key-access.ts';
 
 const PATIENCE_MS = 10_000;
 const ABANDON_MS = 2_000;
@@ -81,6 +82,17 @@ export class ApiKeyClient {
     return keys.map((key) => ({ ...key, grant: fromJson(grantShape, key.grant, this.ids, 'grant') }));
   }
 
+  /** Asks a gateway for the models that one of the owner's keys may use. It needs no token. */
+  async readAccess(id: string): Promise<KeyAccess> {
+    const { url, answer } = await this.calls.askAny({
+      method: 'GET',
+      path: `/openai/v1/models?keyId=${id}`,
+      patienceMs: PATIENCE_MS,
+      findFault: (gateway) => this.findOtherCluster(gateway),
+    });
+    return readKeyAccess(url, answer);
+  }
+
   /** Resolves once a majority has stored the revocation. Repeating it is harmless. */
   revoke(grant: Grant): Promise<void> {
     return this.submit(this.signRevocation(grant));
@@ -119,8 +131,11 @@ export class ApiKeyClient {
       body,
       patienceMs,
       waitMs: Math.min(4_000, patienceMs),
-      findFault: ({ cluster }) =>
-        cluster === (this.cluster ?? cluster) ? null : `the key belongs to ${this.cluster}`,
+      findFault: (gateway) => this.findOtherCluster(gateway),
     });
+  }
+
+  private findOtherCluster({ cluster }: Gateway): string | null {
+    return cluster === (this.cluster ?? cluster) ? null : `the key belongs to ${this.cluster}`;
   }
 }

@@ -395,6 +395,11 @@ export function refusalOf({ name }: Pick<Gateway, 'name'>, answer: Uint8Array): 
   let fields: Record<string, unknown> = {};
   try {
     fields = fieldsOf(JSON.parse(Buffer.from(answer).toString('utf8')), 'answer');
+    // The model list has OpenAI's error format.
+    if (fields['code'] === undefined && fields['error'] !== undefined) {
+      const { code, message } = fieldsOf(fields['error'], 'error');
+      fields = { code: String(code).toUpperCase(), detail: message };
+    }
   } catch {
     // Report a non-JSON response verbatim.
     fields = { code: 'NO_ANSWER', detail: Buffer.from(answer).toString('utf8').slice(0, 200) };

@@ -2,6 +2,8 @@
 import { MAX_LABEL_BYTES } from '../../core/economy/api-keys/documents.ts';
 import { COMMUNITY } from '../../core/trust/attestation.ts';
 import { ApiKeyClient, type ListedKey } from '../client/api-keys.ts';
+import { openAiUrl } from '../client/application-settings.ts';
+import { showAppSettings } from './app-settings.ts';
 import { Conversations } from './conversations.ts';
 import {
   action,
@@ -105,7 +107,7 @@ function keyForm(client: ApiKeyClient, onCreated: () => void): HTMLElement {
       .trim();
     if (label === '' || Buffer.byteLength(label) > MAX_LABEL_BYTES)
       throw new Error('Give the key a short name, such as “laptop”.');
-    const { token } = await client.create({
+    const { id, token } = await client.create({
       label,
       regions: null,
       minTrust: COMMUNITY,
@@ -116,7 +118,8 @@ function keyForm(client: ApiKeyClient, onCreated: () => void): HTMLElement {
     created.replaceChildren(
       paragraph('Copy the key now. It cannot be shown again.', 'good'),
       copyable('Your new key', token),
-      copyable('Address for the app (OpenAI base URL)', `${location.origin}/openai/v1`),
+      copyable('Address for the app (OpenAI base URL)', openAiUrl(location.origin)),
+      loaded(() => showAppSettings(client, id)),
     );
     created.scrollIntoView({ block: 'nearest' });
     name.value = '';
@@ -128,7 +131,7 @@ function keyForm(client: ApiKeyClient, onCreated: () => void): HTMLElement {
 
 function showKey(
   client: ApiKeyClient,
-  { grant, status, spentTokens }: ListedKey,
+  { id, grant, status, spentTokens }: ListedKey,
   reload: () => void,
 ): HTMLElement {
   const isOver = status === 'revoked' || status === 'expired';
@@ -145,6 +148,7 @@ function showKey(
       element('h3', {}, grant.label),
       note(`${STATUSES[status]}. ${counted(spentTokens, 'token')} used.${expiry}`),
     ),
+    !isOver && fold(`Settings for ${grant.label}`, () => showAppSettings(client, id)),
     !isOver && action(`Revoke ${grant.label}`, revoke, 'danger'),
   );
 }

@@ -1,5 +1,11 @@
 export type ModelCapability = 'chat' | 'embeddings' | 'tools' | 'reasoning' | 'images';
 
+/** The regions and trust level of an API key, which replace those of an ordinary member. */
+export interface RouteTerms {
+  readonly regions: readonly string[];
+  readonly minTrust: number;
+}
+
 /** What happens to an ordinary member's request for a model. */
 export interface ListedRoute {
   readonly model: string;

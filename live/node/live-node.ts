@@ -55,7 +55,7 @@ import type { Loss } from '../devices/loss.ts';
 import { USAGE_FILE } from '../devices/stored-format.ts';
 import { originOf } from '../devices/folder-origin.ts';
 import { onDiskThread } from '../devices/disk-thread.ts';
-import type { ListedRoute } from './listed-route.ts';
+import type { ListedRoute, RouteTerms } from './listed-route.ts';
 
 export interface LiveNodeEvents {
   readonly scrub?: ScrubEvents;
@@ -139,7 +139,7 @@ export class LiveNode {
   /** The cluster's signed admissions and peerings. Null if the node's folder has no board. */
   board: Board | null = null;
   /** Returns the route of an ordinary member's request for each model. */
-  listRoutes = (): Promise<readonly ListedRoute[]> => Promise.resolve([]);
+  listRoutes = (_terms?: RouteTerms): Promise<readonly ListedRoute[]> => Promise.resolve([]);
   private readonly accelerator: Accelerator | null;
   private readonly boot: Boot;
   private readonly events: LiveNodeEvents;

@@ -14,7 +14,7 @@ import * as outcomes from '../../core/schema/outcomes.ts';
 import { isRegionAllowed } from '../../core/schema/regions.ts';
 import { TRUST_LEVELS } from '../../core/trust/attestation.ts';
 import { forwardingOperation, isPermitted } from '../../core/trust/permissions.ts';
-import type { ListedRoute } from '../node/listed-route.ts';
+import type { ListedRoute, RouteTerms } from '../node/listed-route.ts';
 import {
   advisePromotion,
   adviseStart,
@@ -59,6 +59,7 @@ interface Query extends ClusterView {
   readonly model: string;
   readonly gateway: MemberView;
   readonly regions: string[];
+  readonly minTrust: number;
 }
 
 /** One way to serve a request. `obstacles` is null if they are unknown. */
@@ -71,7 +72,7 @@ const MAX_OBSTACLES = 4;
 const REPUBLISH = 'If the nodes that stored its files are lost, repeat `watershed model publish`.';
 
 /** A gateway evaluates its own members' requests. Another node returns the best result of any gateway. */
-export function routeModels(view: ClusterView): ModelRoute[] {
+export function routeModels(view: ClusterView, terms?: RouteTerms): ModelRoute[] {
   const { node, members, peerings } = view;
   const gateways = node.gateway === null ? withRole(view, 'gateway').filter(isUp) : [members[0]!];
   if (gateways.length === 0) return [];
@@ -86,7 +87,13 @@ export function routeModels(view: ClusterView): ModelRoute[] {
     const paths = gateways.flatMap((gateway) =>
       gateway.report === null
         ? { via: '', obstacles: null }
-        : findPaths({ ...view, model, gateway, regions: gateway.report.defaultRegions }),
+        : findPaths({
+            ...view,
+            model,
+            gateway,
+            regions: [...(terms?.regions ?? gateway.report.defaultRegions)],
+            minTrust: terms?.minTrust ?? MEMBER_TRUST,
+          }),
     );
     const via = [...new Set(paths.flatMap((path) => (path.obstacles?.length === 0 ? path.via : [])))];
     if (via.length > 0) return { model, state: 'routed', via, obstacles: [] };
@@ -152,7 +159,7 @@ export function* checkRoutes(view: ClusterView, routes: readonly ModelRoute[]): 
 
 function findPaths(query: Query): Path[] {
   const { model, gateway } = query;
-  const entry = checkForwarding(gateway);
+  const entry = checkForwarding(query, gateway);
   const indexNodes = withRole(query, 'index');
   const remedy = indexNodes.length > 0 ? adviseStart(indexNodes) : 'Admit a node with the role `index`.';
   const lookup: Obstacle[] = indexNodes.some(isUp)
@@ -234,7 +241,7 @@ function checkProvider(query: Query, member: MemberView): Obstacle[] | null {
 
   // The core stops at the first rule that fails. Relaxing that rule reveals the next one.
   const found: Obstacle[] = [];
-  const spec = { allowedRegions: regions, minTrust: MEMBER_TRUST };
+  const spec = { allowedRegions: regions, minTrust: query.minTrust };
   const rejection = (): number => findRejection(spec, memoryOf(node, model) ?? 0, candidate);
   if (rejection() === outcomes.REJECTED_REGION) found.push(outsideRegions(query, name, region));
   spec.allowedRegions = [...regions, region];
@@ -292,7 +299,7 @@ function checkCrossings(query: Query, peering: PeeringView): Path['obstacles'][]
     if (bridge.report === null) crossings.push(null);
     for (const { cluster, isLive, isTrusted, region, models } of bridge.report?.sessions ?? []) {
       if (cluster !== name || !isLive || !models.includes(query.model)) continue;
-      const found = checkForwarding(bridge);
+      const found = checkForwarding(query, bridge);
       if (!isRegionAllowed(query.regions, region))
         found.push({
           ...outsideRegions(query, `the bridge of ${name}`, region),
@@ -314,9 +321,9 @@ function checkCrossings(query: Query, peering: PeeringView): Path['obstacles'][]
 }
 
 /** Checks a gateway or bridge that has sent a report. */
-function checkForwarding(member: MemberView): Obstacle[] {
+function checkForwarding({ minTrust }: Query, member: MemberView): Obstacle[] {
   const { trust } = member.report!;
-  return isPermitted(trust, forwardingOperation(MEMBER_TRUST)) ? [] : [lowTrust(member, trust)];
+  return isPermitted(trust, forwardingOperation(minTrust)) ? [] : [lowTrust(member, trust)];
 }
 
 function findPinnedBan({ node, model }: Query): Obstacle | null {

@@ -72,7 +72,11 @@ export class ServiceCheck {
   constructor(live: LiveNode, readSettings: () => ServiceSettings) {
     this.live = live;
     this.readSettings = readSettings;
-    live.listRoutes = reuseRecent(REUSE_MS, async () => (await this.run()).routes);
+    const recentView = reuseRecent(REUSE_MS, () => this.readView());
+    live.listRoutes = async (terms) => {
+      const view = await recentView();
+      return view === null ? [] : routeModels(view, terms);
+    };
   }
 
   mount(app: Express): void {
@@ -83,10 +87,17 @@ export class ServiceCheck {
     });
   }
 
+  /** Returns null unless the node is a member. */
+  private async readView(): Promise<ClusterView | null> {
+    const { live } = this;
+    if (!isStarted(live.driver.node) || live.isRefused) return null;
+    return viewCluster(live, reportService(live, this.readSettings()));
+  }
+
   async run(): Promise<Diagnosis> {
     const { live } = this;
-    if (!isStarted(live.driver.node) || live.isRefused) return { routes: [], problems: [] };
-    const view = await viewCluster(live, reportService(live, this.readSettings()));
+    const view = await this.readView();
+    if (view === null) return { routes: [], problems: [] };
     const folder = resolve(live.folder);
     const routes = routeModels(view);
     const archive = archiveOf(live);

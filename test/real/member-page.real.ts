@@ -261,7 +261,15 @@ describe('the member page @browser', function () {
       ).status;
     await eventually('the key works', async () => (await ask()) === 200);
     for (const history of ['text', ['unanswered'], [1, 2]]) expect(await ask(history)).to.equal(400);
+    await unfold(ann, 'OpenAI libraries');
+    expect(await ann.getByLabel('Shell commands for OpenAI libraries').inputValue()).to.include(
+      `OPENAI_BASE_URL=${new URL(ann.url()).origin}/openai/v1`,
+    );
     await checkScreen(ann, 'account');
+    await visit(ann, 'Chat');
+    await visit(ann, 'Account');
+    await unfold(ann, 'Settings for laptop');
+    await see(ann, `${MODEL}: `);
     await press(ann, 'Revoke laptop');
     await see(ann, 'Revoked');
     expect(await ask()).to.equal(401);

@@ -38,6 +38,7 @@ const TABLE: readonly Classified[] = [
       ...withArguments('', 'list, agents, hosts', 'pod'),
       ...withArguments('diary', 'history, where, certificate, policy, log', 'pod'),
       ...withArguments('my/model', 'versions, check', 'model'),
+      'key settings': 'laptop',
       'ledger import': '~/bank.csv',
       'cluster simulate': 'Retries',
       ask: 'Hello --model near',

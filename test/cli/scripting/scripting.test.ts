@@ -121,6 +121,7 @@ describe('commands in scripts', function () {
     before(async () => {
       await must('ledger tariff --fixed 3EUR');
       await must('ledger pay Ann 10EUR');
+      await eventually('the key exists', () => must('key create laptop'));
       await eventually('the pod exists', () => must('pod create diary --home eu/fr'));
       await eventually('the pod is written', () => must('pod write diary ~/bank.csv'));
       await eventually('the pod is exported', () => must('pod export diary ~/diary.zip'));
