@@ -9,6 +9,7 @@ import type { Settings } from './inference/cluster.ts';
 import { measureContext } from './inference/context.ts';
 import { measureEmbeddings } from './inference/embeddings.ts';
 import { measureGeneration } from './inference/generation.ts';
+import { measureMessagesCpu } from './inference/messages-cpu.ts';
 import { measurePrefixReuse } from './inference/prefix-reuse.ts';
 import { measureProxy } from './inference/proxy.ts';
 import { measureTimings } from './inference/timings.ts';
@@ -41,6 +42,7 @@ const PARTS = {
   context: measureContext,
   prefix: measurePrefixReuse,
   proxy: measureProxy,
+  messages: measureMessagesCpu,
   cpu: measureRequestCpu,
   timings: measureTimings,
 };

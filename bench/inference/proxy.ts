@@ -3,20 +3,17 @@ import { spawn } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
 import { once } from 'node:events';
 import { existsSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http';
-import type { AddressInfo } from 'node:net';
+import { createServer } from 'node:http';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { json } from 'node:stream/consumers';
-import { setTimeout as sleep } from 'node:timers/promises';
 import { readUpstreams } from '../../live/upstream/config.ts';
 import type { BenchmarkResults } from '../main.ts';
 import { MODEL, WARM_UP_REQUESTS, withCluster, type Settings } from './cluster.ts';
 import { CAN_MEASURE_CPU, Endpoint, readChat } from './endpoint.ts';
 import { alternate, median, type Cost } from './rounds.ts';
+import { listen, startStubUpstream, TOKENS } from './stub-upstream.ts';
 
 const PATH = '/chat/completions';
-const TOKENS = ' Rain falls on the hills and runs to the sea'.split(/(?= )/);
 const REQUESTS = 200;
 /** LiteLLM gets fewer requests, so that its rounds take about as long as ours. */
 const PEER_REQUESTS = 48;
@@ -40,11 +37,7 @@ export async function measureProxy({ peers, rounds }: Settings): Promise<Benchma
   const environment = join(peers, 'litellm');
   const program = join(environment, 'bin/litellm');
 
-  const server = createServer(
-    { keepAliveTimeout: 60_000 },
-    (request, response) => void answer(request, response),
-  );
-  const url = `http://127.0.0.1:${await listen(server)}/v1`;
+  const { url, close } = await startStubUpstream();
   const upstreams = readUpstreams([{ model: MODEL, url }]);
   const bare = new Endpoint(url, []);
   try {
@@ -65,7 +58,7 @@ export async function measureProxy({ peers, rounds }: Settings): Promise<Benchma
     });
   } finally {
     bare.close();
-    server.close().closeAllConnections();
+    close();
   }
 }
 
@@ -105,34 +98,6 @@ function bodyOf(i: number, stream: boolean): object {
     messages: [{ role: 'user', content: `Where does the water go on day ${i}?` }],
     stream,
   };
-}
-
-/** The upstream server, whose own cost is not measured. It sends a fixed answer, one token per millisecond if streamed. */
-async function answer(request: IncomingMessage, response: ServerResponse): Promise<void> {
-  // LiteLLM also probes other routes.
-  if (request.url !== `/v1${PATH}`) return void response.writeHead(404).end();
-  const { stream } = (await json(request)) as { stream?: boolean };
-  const usage = { prompt_tokens: 20, completion_tokens: TOKENS.length, total_tokens: 20 + TOKENS.length };
-  const head = { id: 'chatcmpl-1', created: 1, model: MODEL };
-  if (stream !== true) {
-    await sleep(TOKENS.length);
-    const choices = [
-      { index: 0, message: { role: 'assistant', content: TOKENS.join('') }, finish_reason: 'stop' },
-    ];
-    response
-      .setHeader('content-type', 'application/json')
-      .end(JSON.stringify({ ...head, object: 'chat.completion', choices, usage }));
-    return;
-  }
-  const event = (fields: object): string =>
-    `data: ${JSON.stringify({ ...head, object: 'chat.completion.chunk', ...fields })}\n\n`;
-  response.setHeader('content-type', 'text/event-stream');
-  for (const content of TOKENS) {
-    await sleep(1);
-    response.write(event({ choices: [{ index: 0, delta: { content }, finish_reason: null }] }));
-  }
-  const last = event({ choices: [{ index: 0, delta: {}, finish_reason: 'stop' }] });
-  response.end(`${last}${event({ choices: [], usage })}data: [DONE]\n\n`);
 }
 
 /** Runs LiteLLM with one worker, without a database, telemetry or downloads. */
@@ -183,9 +148,4 @@ async function withLiteLlm<T>(
     await exited;
     rmSync(folder, { recursive: true, force: true });
   }
-}
-
-async function listen(server: Server): Promise<number> {
-  await once(server.listen(0, '127.0.0.1'), 'listening');
-  return (server.address() as AddressInfo).port;
 }
