@@ -28,7 +28,8 @@ export function refuseWrongBaseUrl(request: Request, response: Response): boolea
   if (served.some(({ path }) => prefix === `${path}/v1`)) return false;
   if (prefix === '/v1' && endpoint === 'models' && isOwnClient(request)) return false;
   const message = `The base URL is wrong. For ${api.vendor} clients, set it to ${baseUrlOf(request, api)}`;
-  sendApiError(response, new ApiError(404, 'wrong_base_url', message), api);
+  // Claude Code replaces the message of a 404 with its own, about the model.
+  sendApiError(response, new ApiError(400, 'wrong_base_url', message), api);
   return true;
 }
 

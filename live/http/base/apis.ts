@@ -51,6 +51,7 @@ const ANTHROPIC_TYPES: Readonly<Record<number, string>> = {
   504: 'timeout_error',
   529: 'overloaded_error',
 };
+const OVERFLOW_NUMBERS = /input (?:of|has) (\d+) tokens\D+(\d+)/;
 
 /** Returns the API under whose path the request falls, if any. */
 export function apiOf({ originalUrl, url }: IncomingMessage & { originalUrl?: string }): Api | undefined {
@@ -71,7 +72,12 @@ export function sendApiError(response: Response, error: ApiError, api = apiOf(re
   response.status(api.statusOf(error)).json(api.bodyOf(error));
 }
 
-/** Anthropic's API has no code for an overflow. Claude Code looks for these words, and then compacts its conversation. */
+/**
+ * Anthropic's API has no code for an overflow. Claude Code looks for these words, and uses the two numbers to decide how
+ * much of its conversation to compact. A node reports them only in its message.
+ */
 function describeOverflow({ message }: ApiError): string {
-  return `prompt is too long: ${message}`;
+  const [, promptTokens, contextTokens] = OVERFLOW_NUMBERS.exec(message) ?? [];
+  const excess = promptTokens === undefined ? message : `${promptTokens} tokens > ${contextTokens} maximum`;
+  return `prompt is too long: ${excess}`;
 }

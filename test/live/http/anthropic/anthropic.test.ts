@@ -275,7 +275,9 @@ describe("a gateway with Anthropic's client", function () {
       }
     }
     const listing = client.withOptions({ baseURL: url }).models.list();
-    expect((await errorOf(listing)).message).to.include(`${url}/anthropic`);
+    const error = await errorOf(listing);
+    expect(error.message).to.include(`${url}/anthropic`);
+    expect(error.status, 'Claude Code hides the message of a 404').to.equal(400);
     expect((await fetch(`${url}/v1/models`)).status, "Watershed's own route").to.equal(200);
   });
 });

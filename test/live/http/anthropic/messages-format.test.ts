@@ -45,6 +45,17 @@ describe("answers in Anthropic's format", () => {
     expect(ANTHROPIC.bodyOf(error)).to.nested.include({ 'error.type': 'overloaded_error' });
   });
 
+  it('gives the numbers of an overflow as Claude Code reads them, or else the message', () => {
+    const bodyOf = (message: string) =>
+      ANTHROPIC.bodyOf(new ApiError(400, 'context_length_exceeded', message));
+    expect(
+      bodyOf('the input has 600 tokens, but the model accepts at most 512; shorten it'),
+    ).to.nested.include({
+      'error.message': 'prompt is too long: 600 tokens > 512 maximum',
+    });
+    expect(bodyOf('shorten it')).to.nested.include({ 'error.message': 'prompt is too long: shorten it' });
+  });
+
   it("publishes a model's context and capabilities, or null if they are unknown", () => {
     const model = describeModel({ name: 'a/b', contextTokens: 4_096, capabilities: ['chat', 'images'] });
     expect(model).to.nested.include({
