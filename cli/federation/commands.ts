@@ -24,7 +24,7 @@ export function addFederationCommands(program: CliCommand): void {
       "replace a scenario's model with a folder, an .onnx file or hf:OWNER/NAME",
     )
     .option('--upstreams <file>', 'serve models from the OpenAI-compatible servers listed in this file')
-    .option('--allow-origin <origin...>', 'let web pages from this origin call the OpenAI API')
+    .option('--allow-origin <origin...>', 'let web pages from this origin call the inference APIs')
     .option('--member-page', 'serve the web page for members on every gateway')
     .option('-y, --yes', 'download models without asking')
     .option('--restart', 'restart a node when its process exits')

@@ -97,6 +97,8 @@ describe("a gateway with Anthropic's client", function () {
   it('passes on images, sampling and a schema', async () => {
     const data = 'A'.repeat(4_000_000);
     const schema = { type: 'object' };
+    // The SDK's types no longer have these, but older clients send them.
+    const sampling = { temperature: 0.5, top_k: 4 };
     await client.messages.create({
       ...QUESTION,
       messages: [
@@ -107,7 +109,7 @@ describe("a gateway with Anthropic's client", function () {
       ],
       stop_sequences: ['END'],
       output_config: { format: { type: 'json_schema', schema } },
-      ...({ temperature: 0.5, top_k: 4 } as object),
+      ...sampling,
     });
     expect(received()['messages'][0].content[0].image_url.url === `data:image/png;base64,${data}`).to.equal(
       true,
@@ -214,7 +216,7 @@ describe("a gateway with Anthropic's client", function () {
     upstream.script = reply(400, { error: { code: 400, message } });
     const error = await errorOf(client.messages.stream(QUESTION).finalMessage());
     expect(error).to.include({ status: 400, type: 'invalid_request_error' });
-    expect((error.error as Json)['error'].message).to.match(/^prompt is too long: .*4096/);
+    expect((error.error as Json)['error'].message).to.equal('prompt is too long: 5000 tokens > 4096 maximum');
     expect(error.headers!.get('x-should-retry')).to.equal('false');
   });
 
