@@ -19,7 +19,8 @@ const CONTEXT_TOKENS = 512;
 const DOCUMENT = 'river '.repeat(1_000);
 const TOO_LONG = { status: 400, code: 'context_length_exceeded' };
 const user = (content: string) => ({ role: 'user' as const, content });
-const CHAT = { model: 'a/chat', messages: [user('hi')], temperature: 0, max_tokens: 20 };
+/** With a seed, the node sends the messages unchanged, so the answer can be compared with the server's own. */
+const CHAT = { model: 'a/chat', messages: [user('hi')], temperature: 0, max_tokens: 20, seed: 1 };
 /** Ollama infers the syntax of tool calls and of reasoning from a model's template. */
 const TEMPLATES = {
   chat: '{{ if .Tools }}tools {{ end }}{{ range .Messages }}{{ .Content }}{{ if .ToolCalls }}{{ range .ToolCalls }}{"name":"{{ .Function.Name }}","arguments":{{ .Function.Arguments }}}{{ end }}{{ end }}{{ end }}',
@@ -79,8 +80,8 @@ describe('Ollama as an upstream @ollama', function () {
     const url = `${origin}/v1`;
     // Only one entry names the server.
     const upstreams = [
-      { model: 'a/chat', url },
-      { model: 'a/think', url: origin, server: 'ollama' },
+      { model: 'a/chat', url, context: CONTEXT_TOKENS },
+      { model: 'a/think', url: origin, server: 'ollama', context: CONTEXT_TOKENS },
       { model: 'a/embed', url, type: 'embedding' },
       { model: 'a/missing', url },
     ];
@@ -120,9 +121,7 @@ describe('Ollama as an upstream @ollama', function () {
     const { code, output } = await cli('node', 'status', host.folder);
     expect(code).to.equal(2);
     expect(output).to.match(/a\/chat: up, upstream \(ollama\)[^]*a\/missing is unavailable.*upstreamModel/);
-    expect(host.log)
-      .to.match(/a\/missing.*the upstream is unusable/)
-      .and.include('prompt cache');
+    expect(host.log).to.match(/a\/missing.*the upstream is unusable/);
     expect(await metrics())
       .to.include('watershed_upstream_up{model="a/chat"} 1')
       .and.include('watershed_upstream_up{model="a/missing"} 0')

@@ -34,7 +34,7 @@ describe('the route of a model without a known provider', () => {
   });
 
   for (const [condition, changes] of Object.entries({
-    'reports no models': { report: { configured: [], upstreams: [] } },
+    'reports no models': { report: { configured: [], upstreams: [], abilities: [] } },
     'lists other models on its card': { pinned: ['acme/other'] },
     'is down': { state: 'dead' },
     'is not a compute node': { types: ['pod-host'] },

@@ -73,6 +73,9 @@ describe('upstream configuration', () => {
     [{ reusePrefix: 'yes' }, 'reusePrefix: expected true or false'],
     [{ reusePrefix: true, mayReceivePods: true }, 'reusePrefix: only server: vllm'],
     [{ silenceSeconds: '90s' }, 'silenceSeconds: expected a number'],
+    [{ context: '32k' }, 'context: expected a whole number'],
+    [{ slots: 0 }, 'slots: expected a whole number from 1'],
+    [{ capabilities: ['vision'] }, 'capabilities: expected a list of any of tools, reasoning, images'],
     [{ region: 'EU France' }, 'region: expected a region'],
     [{ type: 'embeddings' }, 'type: expected one of chat, completion, embedding'],
     [{ regoin: 'eu' }, 'regoin: unknown key'],
@@ -100,12 +103,13 @@ describe('upstream configuration', () => {
   });
 
   it('reads the examples in the documentation', () => {
-    const page = readFileSync(new URL('../../../docs/guides/upstreams.md', import.meta.url), 'utf8');
+    const page = ['guides/models.md', 'reference/upstreams.md']
+      .map((name) => readFileSync(new URL(`../../../docs/${name}`, import.meta.url), 'utf8'))
+      .join('\n');
     const examples = [...page.matchAll(/^```yml\n([^]*?)^```$/gm)];
     expect(examples.map(([, text]) => readUpstreamsFile(save(text))[0].server)).to.deep.equal([
       'generic',
       'vllm',
-      'ollama',
     ]);
   });
 

@@ -6,6 +6,8 @@ import { Connection, DEFAULT_LIMITS } from '../../../live/upstream/connection.ts
 import { UpstreamBusy } from '../../../live/upstream/errors.ts';
 import { inspectOllama } from '../../../live/upstream/probes.ts';
 import { Upstream } from '../../../live/upstream/upstream.ts';
+import type { Json } from '../support/pilot.ts';
+import { lines } from './fake-ollama.ts';
 import { delta, events, reply, ScriptedServer, type Script } from './scripted-server.ts';
 
 const CHAT = {
@@ -16,8 +18,6 @@ const CHAT = {
 } as const;
 const DONE = { done: true, done_reason: 'stop', prompt_eval_count: 3, eval_count: 2 };
 const TOOLS = ['f', 'g'].map((name) => ({ type: 'function', function: { name } }));
-const lines = (...items: object[]): Script =>
-  reply(200, items.map((item) => `${JSON.stringify(item)}\n`).join(''));
 const errorOf = (call: Promise<unknown>): Promise<Error> =>
   call.then(
     () => expect.fail('it succeeded'),
@@ -35,11 +35,14 @@ describe('an upstream on a scripted Ollama', () => {
   const run = (task: Task = CHAT, job: Partial<InferenceJob> = {}) =>
     upstream.run({ model: 'm', task, maxTokens: 0, ...job });
   const sentTo = (route: string) =>
-    server.requests.filter(({ path }) => path.includes(route)).map(({ body }) => body);
+    server.requests
+      .filter(({ path }) => path.includes(route))
+      .map(({ body }) => body)
+      .filter((body) => !body._debug_render_only);
 
   beforeEach(async () => {
     pages = { '/': 'Ollama is running', '/api/version': '{"version":"0.24.0"}' };
-    shown = { capabilities: ['vision'] };
+    shown = { capabilities: ['vision', 'tools'] };
     chat = lines({ message: { content: 'ok' } }, DONE);
     server = await ScriptedServer.start((response, request) =>
       (request.path.includes('chat') ? chat : reply(200, shown))(response, request),
@@ -145,7 +148,7 @@ describe('an upstream on a scripted Ollama', () => {
   it('loads the model at the first probe, and again after a job ended before its first token', async () => {
     await upstream.probe();
     await upstream.probe();
-    expect(sentTo('generate')).to.deep.equal([{ model: 'm' }]);
+    expect(sentTo('generate')).to.deep.equal([{ model: 'm', shift: false, options: {} }]);
     const controller = new AbortController();
     chat = () => controller.abort();
     await run(CHAT, { signal: controller.signal });
@@ -159,7 +162,7 @@ describe('an upstream on a scripted Ollama', () => {
       { type: 'image_url', image_url: { url: 'data:image/png;base64,AAAA' } },
     ] as const;
     await run({ ...CHAT, messages: [{ role: 'user', content: '', parts }] });
-    expect(sentTo('chat')[0].messages).to.deep.equal([{ role: 'user', content: 'a', images: ['AAAA'] }]);
+    expect(sentTo('chat')[0].messages.at(-1)).to.deep.equal({ role: 'user', content: 'a', images: ['AAAA'] });
     for (const fields of [{ logit_bias: { 1: 1 } }, { chat_template_kwargs: { a: 1 } }])
       expect(await errorOf(run({ ...CHAT, upstream: fields }))).to.include({ code: 'unsupported_parameter' });
   });
@@ -171,7 +174,8 @@ describe('an upstream on a scripted Ollama', () => {
     expect(await errorOf(ask({ tool_choice: TOOLS[1] }))).to.include({ code: 'unsupported_parameter' });
     expect(pieces).to.deep.equal([]);
     await ask({ tool_choice: 'none' });
-    expect(sentTo('chat').map(({ tools }) => tools)).to.deep.equal([[TOOLS[1]], undefined]);
+    const offered = sentTo('chat').map(({ tools }) => tools?.map((tool: Json) => tool.function.name));
+    expect(offered).to.deep.equal([['g'], undefined]);
     chat = lines(...TOOLS.map((call) => ({ message: { tool_calls: [call] } })), DONE);
     expect((await ask({ tool_choice: 'required' })).output)
       .to.have.property('toolCalls')

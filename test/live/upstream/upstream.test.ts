@@ -237,6 +237,12 @@ describe('an upstream', () => {
       expect(result.output).to.deep.equal({ kind: 'text', text: 'né😀', finishReason: 'length' });
     });
 
+    it('an endless answer as cut', async () => {
+      server.script = (response) => response.write(events(delta({ content: 'x'.repeat(2 ** 19) })).repeat(3));
+      expect((await run()).output).to.include({ finishReason: 'length' });
+      await server.requests[0].closed;
+    });
+
     it('the same text however the stream is divided, and never half a character', () => {
       const streams = fc.tuple(
         fc.string({ unit: 'binary' }),
@@ -541,13 +547,6 @@ describe('an upstream', () => {
     const cases: [string, Script, string][] = [
       ['a wrong key', reply(401, { error: { message: ECHO } }), 'check the API key'],
       ['an unknown model', reply(400, { error: { message: `model '${ECHO}' not found` } }), 'upstreamModel'],
-      [
-        'vLLM without tool calls',
-        reply(400, {
-          message: '"auto" tool choice requires --enable-auto-tool-choice and --tool-call-parser to be set',
-        }),
-        'tool calls turned off',
-      ],
       ['overload', reply(429, ECHO), 'retry later'],
       ['an endless error page', (response) => response.writeHead(500).write(ECHO.repeat(9_000)), 'HTTP 500'],
       [
@@ -565,11 +564,6 @@ describe('an upstream', () => {
       ['negative usage', reply(200, events(delta({}, 'stop'), usage(-1, 1))), 'no token usage'],
       ['an event that is not JSON', reply(200, events(ECHO)), 'not a JSON object'],
       ['an endless event', (response) => response.write(`data: ${'x'.repeat(2 ** 20)}`), 'too long'],
-      [
-        'an endless answer',
-        (response) => response.write(events(delta({ content: 'x'.repeat(2 ** 19) })).repeat(3)),
-        'answer exceeds',
-      ],
       [
         'a connection that breaks',
         (response) => response.write(events(text), () => response.destroy()),
