@@ -69,7 +69,7 @@ export class TransformerGraph {
     if (recurrent !== undefined)
       throw new UnsupportedModel(
         `the model has recurrent layers (input ${recurrent}), which are not supported in any export; ` +
-          'serve it with Ollama, llama.cpp or vLLM, and add that server as an upstream (docs/guides/upstreams.md)',
+          'serve it with Ollama, llama.cpp or vLLM, and add that server as an upstream (docs/guides/models.md)',
         'MODEL_SIGNATURE',
       );
     if (unknown.length > 0 || !session.inputNames.includes('input_ids'))
