@@ -66,16 +66,33 @@ groups:
           remedy: Turn on NTP. The protocol assumes that clocks differ by less than 30 s.
 
       - alert: WatershedExpiresSoon
-        expr: (watershed_expiry_timestamp_seconds - time()) / 86400 < 28 >= 7
+        expr: (watershed_expiry_timestamp_seconds{document!="user port certificate"} - time()) / 86400 < 28 >= 7
         labels: { severity: warning }
         annotations: &expiry
           summary: 'On {{ $labels.instance }}, the {{ $labels.document }} has {{ $value | printf "%.0f" }} days left.'
           remedy: Run `watershed node status`, which names the remedy for each deadline.
 
       - alert: WatershedExpiresThisWeek
-        expr: (watershed_expiry_timestamp_seconds - time()) / 86400 < 7
+        expr: (watershed_expiry_timestamp_seconds{document!="user port certificate"} - time()) / 86400 < 7
         labels: { severity: critical }
         annotations: *expiry
+
+      - alert: WatershedCertificateNotRenewed
+        # Certificates last from days to years, and ACME clients renew them with a third of their lifetime left.
+        expr: |
+          watershed_expiry_timestamp_seconds{document="user port certificate"} - time()
+            < ignoring (document) clamp_max(watershed_certificate_lifetime_seconds / 4, 28 * 86400)
+        labels: { severity: warning }
+        annotations: &certificate
+          summary: 'The certificate that {{ $labels.instance }} serves has {{ $value | humanizeDuration }} left.'
+          remedy: Renew it. If it was renewed, `watershed node status DIR` says why the node has not loaded it.
+
+      - alert: WatershedCertificateExpiring
+        expr: |
+          watershed_expiry_timestamp_seconds{document="user port certificate"} - time()
+            < ignoring (document) clamp_max(watershed_certificate_lifetime_seconds / 10, 7 * 86400)
+        labels: { severity: critical }
+        annotations: *certificate
 
       - alert: WatershedDiskLow
         expr: watershed_disk_free_bytes / watershed_disk_size_bytes < 0.1

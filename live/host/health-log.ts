@@ -1,9 +1,8 @@
-/** Logs changes of a node's readiness, disk, trust level, upstreams and open votes, and warns daily about documents that expire soon. */
+/** Logs changes of a node's readiness, disk, trust level, upstreams and open votes, and warns daily about documents and certificates that expire soon. */
 import type { Logger } from 'pino';
 import type { LiveNode } from '../node/live-node.ts';
 import { describeReach, readinessOf } from '../node/readiness.ts';
-import { DAY_MS, daysLeft, isDue } from '../client/expiry.ts';
-import { expiriesOfNode } from './expiry.ts';
+import { DAY_MS, daysLeft, isDue, type Expiry } from '../client/expiry.ts';
 import { ownTrust, TRUST_LEVELS } from '../../core/trust/attestation.ts';
 import { isStarted } from '../../core/membership/members.ts';
 import type { Upstream } from '../upstream/upstream.ts';
@@ -18,6 +17,7 @@ export class HealthLog {
   private readonly live: LiveNode;
   private readonly log: Logger;
   private readonly onFailed: (error: Error) => void;
+  private readonly listExpiries: () => readonly Expiry[];
   private readonly votes: readonly VoteLog[];
   private timer: NodeJS.Timeout | undefined;
   private startedMs = 0;
@@ -27,7 +27,13 @@ export class HealthLog {
   private conflicting: string[] = [];
   private level: number | null = null;
 
-  constructor(live: LiveNode, log: Logger, onFailed: (error: Error) => void) {
+  constructor(
+    live: LiveNode,
+    log: Logger,
+    onFailed: (error: Error) => void,
+    listExpiries: () => readonly Expiry[],
+  ) {
+    this.listExpiries = listExpiries;
     this.onFailed = onFailed;
     this.live = live;
     this.log = log;
@@ -54,7 +60,7 @@ export class HealthLog {
     for (const votes of this.votes) votes.check();
     if (performance.now() - this.warnedMs < DAY_MS) return;
     this.warnedMs = performance.now();
-    for (const expiry of expiriesOfNode(this.live).filter(isDue)) {
+    for (const expiry of this.listExpiries().filter(isDue)) {
       const days = daysLeft(expiry);
       this.log.warn(
         { days },

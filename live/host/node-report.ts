@@ -14,6 +14,7 @@ import { isRemoved } from '../../core/trust/genesis.ts';
 import { LiveIds, type Identity } from '../base/identity.ts';
 import { RecordLog } from '../devices/record-log.ts';
 import { RECORDS_FILE } from '../devices/stored-format.ts';
+import type { ServedCertificate } from '../http/access/user-listener.ts';
 import { describeGap, type DescribedGap } from '../http/economy/billing-gap.ts';
 import type { KeyConflict } from '../net/instances.ts';
 import { podHealthOf, type PodHealth } from '../node/pod-health.ts';
@@ -79,6 +80,8 @@ export interface NodeReport {
   /** The other members. */
   readonly members: readonly MemberReport[];
   readonly expiries: readonly Expiry[];
+  /** Null if the node serves no HTTPS to users. It is absent if the core is not running. */
+  readonly certificate?: ServedCertificate | null;
   /** The hub and local models, and the upstreams. Both are absent if the node is down. */
   readonly models?: readonly ModelReport[];
   readonly upstreams?: readonly UpstreamReport[];
@@ -187,6 +190,7 @@ export async function reportRunning(host: AdminHost): Promise<NodeReport> {
     standing: isRemoved(config.genesis, node.self) ? 'removed' : departure,
     members: [...members.values()],
     expiries: expiriesOfNode(live),
+    certificate: runtime.users?.servedCertificate ?? null,
     upstreams: [...live.upstreams.values()].map(reportUpstream),
     ...(isStarted(node) && {
       governance: { votes: openVotesOf(live), warnings: governanceWarningsOf(live) },

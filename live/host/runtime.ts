@@ -32,7 +32,7 @@ import { LiveNode } from '../node/live-node.ts';
 import type { Expiring } from '../ops/host-metrics.ts';
 import type { Diagnosis } from '../ops/service-check.ts';
 import { Operations } from './operations.ts';
-import { expiriesOfNode } from './expiry.ts';
+import { expiriesOfNode, type Expiry } from './expiry.ts';
 import { HealthLog } from './health-log.ts';
 import { routeResubmissions } from '../http/cluster/resubmission-http.ts';
 import { routeVouches } from './vouching.ts';
@@ -123,7 +123,12 @@ export class NodeRuntime {
     this.log = log;
     this.events = events;
     this.console = new LiveConsole(live);
-    this.health = new HealthLog(live, log, (error) => events.onFailed(error));
+    this.health = new HealthLog(
+      live,
+      log,
+      (error) => events.onFailed(error),
+      () => this.expiries,
+    );
     this.recovery = new Recovery(live, log, (error) => events.onFailed(error));
     this.operations = new Operations(live, {
       diagnose: () => events.diagnose?.() ?? this.operations.service.run(),
@@ -230,10 +235,18 @@ export class NodeRuntime {
     }
   }
 
+  private get expiries(): Expiry[] {
+    const documents = expiriesOfNode(this.live);
+    const served = this.users?.servedCertificate;
+    return served ? [...documents, served.expiry] : documents;
+  }
+
   private get expiring(): Expiring[] {
     const documents = expiriesOfNode(this.live);
-    const untilMs = this.users?.certificate?.expiresMs;
-    return untilMs === undefined ? documents : [...documents, { what: 'the user port certificate', untilMs }];
+    const certificate = this.users?.certificate;
+    if (!certificate) return documents;
+    const { expiresMs: untilMs, lifetimeMs } = certificate;
+    return [...documents, { what: 'the user port certificate', untilMs, lifetimeMs }];
   }
 
   private onNoted(envelope: Envelope<typeof NOTED>, wallUs: number): void {

@@ -1,11 +1,11 @@
 /** Collects the status of the node in a folder, whether or not it runs. diagnosis.ts turns the facts into problems. */
-import { X509Certificate } from 'node:crypto';
-import { existsSync, readdirSync, readFileSync, statfsSync, statSync } from 'node:fs';
-import { basename, join, resolve } from 'node:path';
+import { existsSync, readdirSync, statfsSync, statSync } from 'node:fs';
+import { basename, join } from 'node:path';
 import { KeyError, readIdentity, type Identity } from '../base/identity.ts';
 import type { UpstreamReport } from '../ops/upstream-status.ts';
 import { listDamagedLogs } from '../devices/record-log.ts';
 import { AdminError, callAdmin, NodeNotRunning, OtherProtocol } from '../folder/admin-socket.ts';
+import { judgeCertificate } from './certificate-status.ts';
 import { diagnose, type Facts, type Problem } from './diagnosis.ts';
 import type { Expiry } from './expiry.ts';
 import { describeDeniedFiles, findDeniedFiles } from './file-access.ts';
@@ -165,7 +165,7 @@ export async function diagnoseRunning(host: AdminHost, settings: NodeSettings): 
   return { routes: report.service?.routes ?? [], problems: [...problems, ...diagnose(facts)] };
 }
 
-/** Probes the members and reads the folder. An unreadable certificate is added to `problems`. */
+/** Probes the members and reads the folder. The certificate's problems are added to `problems`. */
 async function completeFacts(
   known: Pick<Facts, 'folder' | 'settings' | 'report' | 'ports' | 'disk'>,
   identity: Identity,
@@ -178,11 +178,13 @@ async function completeFacts(
       ? probeIfPossible(identity, identity.id, addressOf(settings))
       : null,
   ]);
+  const certificate = judgeCertificate(folder, settings, report);
+  problems.push(...certificate.problems);
   return {
     ...known,
     members,
     ownProbe,
-    expiries: [...(report?.expiries ?? []), ...userCertificateOf(folder, settings, failInto(problems))],
+    expiries: [...(report?.expiries ?? []), ...certificate.expiries],
     isKeyExposed: process.platform !== 'win32' && (statSync(join(folder, 'key.pem')).mode & 0o077) !== 0,
     damagedLogs: listDamagedLogs(folder),
   };
@@ -216,31 +218,6 @@ async function probeIfPossible(identity: Identity, id: string, address: string):
 
 async function probePorts(settings: NodeSettings): Promise<Facts['ports']> {
   return Promise.all(portsOf(settings).map(async (one) => ({ ...one, failure: await probePort(one) })));
-}
-
-function userCertificateOf(
-  folder: string,
-  settings: NodeSettings | null,
-  fail: (area: Problem['area'], message: string, remedy: string) => void,
-): Expiry[] {
-  const users = settings?.users;
-  if (users === undefined) return [];
-  const { certificateFile, proxy, plainHttp } = users;
-  const file = resolve(folder, certificateFile ?? 'users-cert.pem');
-  if (certificateFile === undefined && (proxy !== undefined || plainHttp === true || !existsSync(file)))
-    return [];
-  const remedy =
-    certificateFile === undefined
-      ? `delete ${file}, send the node SIGHUP, and give the new file to your users`
-      : `renew ${file}; the node reloads it`;
-  try {
-    const untilMs = Date.parse(new X509Certificate(readFileSync(file)).validTo);
-    // Public authorities issue certificates for 90 days, and their clients renew them with 30 days left.
-    return [{ what: 'the certificate of the user port', untilMs, remedy, warnDays: 21 }];
-  } catch {
-    fail('settings', `${file} is not a readable PEM certificate.`, 'Correct users.certificateFile.');
-    return [];
-  }
 }
 
 function diskOf(folder: string, dataBytes: number): Facts['disk'] {

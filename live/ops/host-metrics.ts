@@ -26,6 +26,8 @@ export interface Expiring {
   /** E.g. `the peering with brazil`. */
   readonly what: string;
   readonly untilMs: number;
+  /** Only the certificate of the user port has it. */
+  readonly lifetimeMs?: number;
 }
 
 /** Adds the metrics that exist even while the node has no cluster. */
@@ -135,6 +137,12 @@ export function addHostMetrics(
         Math.floor(untilMs / 1_000),
         { document: what.replace(/^the /, '') },
       ]),
+  );
+  gauge(
+    'watershed_certificate_lifetime_seconds',
+    'The whole validity period of the certificate that the user port serves',
+    [],
+    () => expiring().flatMap(({ lifetimeMs }) => (lifetimeMs === undefined ? [] : [[lifetimeMs / 1_000]])),
   );
   gauge(
     'watershed_votes_open',

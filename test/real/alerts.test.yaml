@@ -119,3 +119,45 @@ tests:
             exp_annotations:
               summary: On bad, the admission has 20 days left.
               remedy: Run `watershed node status`, which names the remedy for each deadline.
+
+  - name: a certificate is judged by the share of its lifetime that is left
+    interval: 1m
+    input_series:
+      - series: 'watershed_expiry_timestamp_seconds{instance="fresh-160h",document="user port certificate"}'
+        values: 572400x1
+      - series: 'watershed_certificate_lifetime_seconds{instance="fresh-160h"}'
+        values: 576000x1
+      - series: 'watershed_expiry_timestamp_seconds{instance="renewing-64d",document="user port certificate"}'
+        values: 1814400x1
+      - series: 'watershed_certificate_lifetime_seconds{instance="renewing-64d"}'
+        values: 5529600x1
+      - series: 'watershed_expiry_timestamp_seconds{instance="valid-820d",document="user port certificate"}'
+        values: 8640000x1
+      - series: 'watershed_certificate_lifetime_seconds{instance="valid-820d"}'
+        values: 70848000x1
+      - series: 'watershed_expiry_timestamp_seconds{instance="late-160h",document="user port certificate"}'
+        values: 108000x1
+      - series: 'watershed_certificate_lifetime_seconds{instance="late-160h"}'
+        values: 576000x1
+      - series: 'watershed_expiry_timestamp_seconds{instance="late-90d",document="user port certificate"}'
+        values: 1728000x1
+      - series: 'watershed_certificate_lifetime_seconds{instance="late-90d"}'
+        values: 7776000x1
+      - series: 'watershed_expiry_timestamp_seconds{instance="last-160h",document="user port certificate"}'
+        values: 43200x1
+      - series: 'watershed_certificate_lifetime_seconds{instance="last-160h"}'
+        values: 576000x1
+      - series: 'watershed_expiry_timestamp_seconds{instance="last-90d",document="user port certificate"}'
+        values: 86400x1
+      - series: 'watershed_certificate_lifetime_seconds{instance="last-90d"}'
+        values: 7776000x1
+    promql_expr_test:
+      - expr: count by (alertname, instance) (ALERTS{alertstate="firing"})
+        eval_time: 1m
+        exp_samples:
+          - { labels: '{alertname="WatershedCertificateNotRenewed",instance="late-160h"}', value: 1 }
+          - { labels: '{alertname="WatershedCertificateNotRenewed",instance="late-90d"}', value: 1 }
+          - { labels: '{alertname="WatershedCertificateNotRenewed",instance="last-160h"}', value: 1 }
+          - { labels: '{alertname="WatershedCertificateNotRenewed",instance="last-90d"}', value: 1 }
+          - { labels: '{alertname="WatershedCertificateExpiring",instance="last-160h"}', value: 1 }
+          - { labels: '{alertname="WatershedCertificateExpiring",instance="last-90d"}', value: 1 }

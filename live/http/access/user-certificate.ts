@@ -13,12 +13,26 @@ const KEY_FILE = 'users-key.pem';
 const DAY_MS = 24 * 3_600_000;
 /** Apple's systems refuse server certificates that last longer than 825 days. */
 const LIFETIME_MS = 820 * DAY_MS;
+const ROOT_ONLY_ADVICE =
+  'If only root may read it, as with certbot, use sudo until `watershed node install-service` has given the node its own user';
 
 export interface UserCertificate {
   readonly file: string;
   readonly expiresMs: number;
+  readonly lifetimeMs: number;
   readonly x509: X509Certificate;
   readonly pem: { readonly cert: string; readonly key: string };
+}
+
+/** Returns the paths of the certificate and its key, or null if the port serves plain HTTP. */
+export function certificateFilesOf(folder: string, config: UsersConfig): [string, string] | null {
+  if (isPlain(config)) return null;
+  const { certificateFile = CERTIFICATE_FILE, keyFile = KEY_FILE } = config;
+  return [resolve(folder, certificateFile), resolve(folder, keyFile)];
+}
+
+export function isPlain({ certificateFile, proxy, plainHttp }: UsersConfig): boolean {
+  return certificateFile === undefined && (proxy !== undefined || plainHttp === true);
 }
 
 /** Throws an error with a remedy if the files are unusable. */
@@ -75,7 +89,9 @@ export function readCertificate(
     throw new Error(
       `${keyFile} is not the key of the first certificate in ${file}; put the server's certificate before its chain`,
     );
-  return { file, expiresMs: Date.parse(certificate.validTo), x509: certificate, pem: { cert, key } };
+  const expiresMs = Date.parse(certificate.validTo);
+  const lifetimeMs = expiresMs - Date.parse(certificate.validFrom);
+  return { file, expiresMs, lifetimeMs, x509: certificate, pem: { cert, key } };
 }
 
 function readPem<T>(path: string, setting: string, expected: string, parse: (pem: string) => T): [string, T] {
@@ -84,7 +100,8 @@ function readPem<T>(path: string, setting: string, expected: string, parse: (pem
     pem = readFileSync(path, 'utf8').replace(/^\uFEFF/, '');
   } catch (error) {
     const { code } = error as NodeJS.ErrnoException;
-    throw new Error(`cannot read ${path} (${code}); check ${setting} and the file's permissions`, {
+    const remedy = code === 'EACCES' ? `. ${ROOT_ONLY_ADVICE}` : '';
+    throw new Error(`cannot read ${path} (${code}); check ${setting} and the file's permissions${remedy}`, {
       cause: error,
     });
   }

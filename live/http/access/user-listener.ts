@@ -17,16 +17,14 @@ import { isLoopback, type Site } from '../../../formats/host-check.ts';
 import type { LiveConfig } from '../../node/config.ts';
 import { closeIfIdle, type LiveNode } from '../../node/live-node.ts';
 import { usersSchema, type UsersConfig } from '../../node/users-config.ts';
-import { covers, loadCertificate, type UserCertificate } from './user-certificate.ts';
+import { expiryOfCertificate, type CertificateExpiry } from './certificate-expiry.ts';
+import { covers, isPlain, loadCertificate, type UserCertificate } from './user-certificate.ts';
 import { MAX_BODY_MS, requireProgress, requireReading } from './slow-bodies.ts';
 import { formatGatewayInvitation } from '../../base/gateway-invitation.ts';
 import { hashCertificate } from '../../base/http-client.ts';
 
 /** How often the certificate files are read again, so that a renewal needs no signal. */
 const RELOAD_MS = 60_000;
-const DAY_MS = 24 * 3_600_000;
-/** The log warns daily when the certificate expires within this many days. */
-const WARN_DAYS = 21;
 const MAX_CONNECTIONS = 4_096;
 const HANDSHAKE_MS = 10_000;
 /** A proxy must close an idle connection first, or its next request may be lost. This allows it two minutes. */
@@ -62,6 +60,12 @@ function listenFailure({ host, port }: UsersConfig, code: string | undefined, is
   return new Error(`cannot listen for users on ${host}:${port} (${code}); ${remedy}`);
 }
 
+export interface ServedCertificate {
+  readonly expiry: CertificateExpiry;
+  /** Why the latest attempt to read the files again failed, or null. */
+  readonly reloadFailure: string | null;
+}
+
 export class UserListener {
   /** Null if the port serves plain HTTP. */
   certificate: UserCertificate | null;
@@ -73,7 +77,7 @@ export class UserListener {
   private readonly served = new Set<Socket>();
   private readonly sockets = new Set<Socket>();
   private readonly timer: NodeJS.Timeout;
-  private warnedMs = 0;
+  private reloadFailure: string | null = null;
 
   /** Rejects if the section is invalid, the certificate is unusable or the port is in use. */
   static async open(live: LiveNode, section: unknown, log: Logger): Promise<UserListener> {
@@ -92,7 +96,6 @@ export class UserListener {
     if (config.plainHttp === true && !isLoopback(config.host))
       log.warn('users.plainHttp is set: prompts, pods and API keys cross the network unencrypted');
     if (listener.addressWarning !== null) log.warn(listener.addressWarning);
-    listener.warnOfExpiry();
     return listener;
   }
 
@@ -175,6 +178,12 @@ export class UserListener {
     };
   }
 
+  /** Null if the port serves plain HTTP. */
+  get servedCertificate(): ServedCertificate | null {
+    const { certificate, config, reloadFailure } = this;
+    return certificate && { expiry: expiryOfCertificate(certificate, config), reloadFailure };
+  }
+
   /** The text to print beside `invitation`, if any. */
   get addressWarning(): string | null {
     const { nameMismatch } = this;
@@ -212,16 +221,23 @@ export class UserListener {
   }
 
   private apply(config: UsersConfig): void {
-    if (this.server instanceof HttpsServer) {
-      this.warnOfExpiry();
-      const certificate = loadCertificate(this.live.folder, config, this.log);
-      if (certificate.pem.cert !== this.certificate?.pem.cert) {
-        this.server.setSecureContext(certificate.pem);
-        this.log.info({ certificate: certificate.file }, 'loaded a new certificate for the user port');
-      }
-      this.certificate = certificate;
+    try {
+      if (this.server instanceof HttpsServer) this.reloadCertificate(this.server, config);
+    } catch (error) {
+      this.reloadFailure = (error as Error).message;
+      throw error;
     }
+    this.reloadFailure = null;
     this.config = config;
+  }
+
+  private reloadCertificate(server: HttpsServer, config: UsersConfig): void {
+    const certificate = loadCertificate(this.live.folder, config, this.log);
+    if (certificate.pem.cert !== this.certificate?.pem.cert) {
+      server.setSecureContext(certificate.pem);
+      this.log.info({ certificate: certificate.file }, 'loaded a new certificate for the user port');
+    }
+    this.certificate = certificate;
   }
 
   private accepts(address: string): boolean {
@@ -233,21 +249,4 @@ export class UserListener {
       proxies.addSubnet(ip, Number(prefix ?? (isIPv6(ip) ? 128 : 32)), familyOf(ip));
     return proxies.check(address, familyOf(address));
   }
-
-  private warnOfExpiry(): void {
-    if (this.certificate === null || Date.now() < this.warnedMs + DAY_MS) return;
-    const { expiresMs, file } = this.certificate;
-    const days = Math.floor((expiresMs - Date.now()) / DAY_MS);
-    if (days >= WARN_DAYS) return;
-    this.warnedMs = Date.now();
-    const state = days < 0 ? 'has expired' : 'expires soon';
-    this.log.warn(
-      { days, file },
-      `the certificate of the user port ${state}; replace it, or delete a generated one`,
-    );
-  }
-}
-
-function isPlain({ certificateFile, proxy, plainHttp }: UsersConfig): boolean {
-  return certificateFile === undefined && (proxy !== undefined || plainHttp === true);
 }
