@@ -35,12 +35,12 @@ jobs:
       - name: Let root use the checkout, which belongs to the runner's user
         run: git config --system --add safe.directory '*'
       - run: apt-get update -qq && apt-get install -y -qq python3-venv
-      - uses: mamba-org/setup-micromamba@v2
+      - uses: mamba-org/setup-micromamba@v3
         with:
           init-shell: none
       - run: .ci/run ${{ inputs.arguments }}
       - if: ${{ !cancelled() && inputs.durations != '' }}
-        uses: actions/upload-artifact@v4
+        uses: actions/upload-artifact@v7
         with:
           name: ${{ inputs.durations }}
           path: .cache/long-durations.json
