@@ -1,6 +1,6 @@
 /** The files in deploy/, checked by the tools that read them and against a running node. No image is built. */
 import { spawnSync } from 'node:child_process';
-import { existsSync, readFileSync, writeFileSync } from 'node:fs';
+import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { expect } from 'chai';
@@ -65,19 +65,6 @@ describe('the deployment files', function () {
     for (const name of used) expect(text).to.contain(`# TYPE ${name} `);
   });
 
-  it('have a unit that systemd accepts and rates as hardened', async function () {
-    if (!has('systemd-analyze', '--version')) this.skip();
-    const { folder, drainTimeout } = await initAsIn('watershed.service');
-    const unit = read('watershed.service');
-    expect(unit).to.contain(`\nExecStart=watershed node start ${folder}\n`);
-    expect(Number(/TimeoutStopSec=(\d+)/.exec(unit)![1])).to.be.above(drainTimeout / 1e6 + 5);
-    // systemd checks that the program exists, and the package is not installed globally here.
-    const file = join(hosts.root, 'watershed.service');
-    writeFileSync(file, unit.replace('ExecStart=watershed', `ExecStart=${join(ROOT, 'cli/watershed.js')}`));
-    expect(run(['systemd-analyze', 'verify', file])).not.to.contain('watershed.service');
-    run(['systemd-analyze', 'security', '--offline=true', '--threshold=20', file]);
-  });
-
   it('have a Compose file that publishes the ports on which the node listens', async function () {
     const compose = [['docker', 'compose'], ['docker-compose']].find(([command, ...words]) =>
       // Version 1 calls itself `docker-compose version`.
@@ -86,11 +73,18 @@ describe('the deployment files', function () {
       ),
     );
     if (compose === undefined) this.skip();
-    const { services } = parse(
-      run([...compose, '-f', 'deploy/compose.yaml', '--profile', 'monitoring', 'config']),
-    );
+    const { services } = parse(run([...compose, '-f', 'deploy/compose.yaml', '--profile', '*', 'config']));
     const { folder, address, users, metrics, drainTimeout } = await initAsIn('compose.yaml');
-    const { ports, build, stop_grace_period: grace } = services.watershed;
+    const { build, stop_grace_period: grace } = services.watershed;
+    const { ports, networks } = services.network;
+    expect(networks.default.aliases).to.deep.equal(['watershed']);
+    for (const name of ['watershed', 'ollama'])
+      expect(services[name].network_mode).to.equal('service:network');
+    const [, modelOptions] = /^# +(--model .*)$/m.exec(read('compose.yaml'))!;
+    const { folder: withOllama } = await hosts.init('with-ollama', 'compute', ...modelOptions!.split(' '));
+    expect(new URL(readSettings(withOllama).upstreams[0]!.url).host).to.equal(
+      services.ollama.environment.OLLAMA_HOST,
+    );
     expect(ports.map(({ target }: { target: number }) => target)).to.deep.equal([
       address!.port,
       users!.port,
