@@ -153,6 +153,7 @@ const LAYERS = {
     'cluster',
     'ops',
     'recording',
+    'systemd',
     'host',
     'conform',
     'pilot',

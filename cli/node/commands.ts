@@ -106,6 +106,36 @@ export function addNodeCommands(program: CliCommand): void {
 
   node
     .add(
+      'install-service',
+      'Turn a node into a systemd service',
+      'Run it as root, while the node runs or is stopped. The service has its own user, starts at boot, and receives renewed certificates. The command lists its changes and asks first. Repeat it after an upgrade, or after you change a path in node.yaml.',
+    )
+    .argument('<dir>', "the node's folder")
+    .yesOption()
+    .idempotent()
+    .examples('node install-service ./paris')
+    .action(async (folder: string, { yes }: { yes?: boolean }) => {
+      const { installService } = await import('./install-service.ts');
+      await installService(folder, yes === true);
+    });
+
+  node
+    .add(
+      'uninstall-service',
+      "Remove a node's service, and keep its data",
+      "Run it as root. It stops the node, and returns the node's folder to its former place and owner. It also undoes an interrupted installation. The command lists its changes and asks first.",
+    )
+    .argument('<dir>', "the node's folder")
+    .yesOption()
+    .idempotent()
+    .examples('node uninstall-service ./paris')
+    .action(async (folder: string, { yes }: { yes?: boolean }) => {
+      const { uninstallService } = await import('./install-service.ts');
+      await uninstallService(folder, yes === true);
+    });
+
+  node
+    .add(
       'reset-majority',
       'Continue without hosts that are permanently lost',
       'Use it when `node status` says that the pod hosts or key hosts have no majority, and the missing hosts cannot return. Run it on one running node, a pod host if there is one. It voids earlier grants or API keys, and closes the cluster until every operator has resubmitted. Without --yes, it only shows this warning and exits with 1.',

@@ -11,6 +11,7 @@ import { SettingsError } from '../../live/folder/settings.ts';
 import { ModelError } from '../../live/models/file-names.ts';
 import { HubError, HubUnavailable } from '../../live/models/hub-client.ts';
 import { ArchiveError } from '../../live/portability/archive-error.ts';
+import { ServiceError } from '../../live/systemd/installation.ts';
 import { isExtensionError } from '../../sim/extensions/extension-error.ts';
 import { describeFileError } from './files.ts';
 import { escapeControls, printError } from './lines.ts';
@@ -49,6 +50,7 @@ const EXIT_CODES = [
   [HubError, REFUSED],
   [ClusterError, REFUSED],
   [ArchiveError, REFUSED],
+  [ServiceError, REFUSED],
   [CommandFailed, REFUSED],
 ] as const;
 

@@ -21,6 +21,7 @@ import { probeNode, probePort, probeRefusal, type Probe } from './probes.ts';
 import { hasJoined, type ProbedMember } from './reachability.ts';
 import { listRestoreNotes } from './restore-note.ts';
 import type { Note } from '../ops/problem.ts';
+import { findService } from '../systemd/installation.ts';
 import { stopVerdictOf, type StopVerdict } from './stop-verdict.ts';
 import { readSettings, SETTINGS_FILE, SettingsError, type NodeSettings } from '../folder/settings.ts';
 import { findLosses } from '../devices/folder-inspection.ts';
@@ -71,6 +72,8 @@ export async function statusOf(folder: string): Promise<NodeStatus> {
   const fail = failInto(problems);
   const denied = findDeniedFiles(folder);
   if (denied !== null) {
+    if (process.geteuid?.() !== 0 && findService(folder)?.isInstalled)
+      throw new KeyError(`${folder} belongs to a service; run this command with sudo`);
     const { message, remedy } = describeDeniedFiles(folder, denied);
     // This command cannot go on without the node's key and contents.
     const isNeeded = (path: string): boolean =>
@@ -101,7 +104,7 @@ export async function statusOf(folder: string): Promise<NodeStatus> {
   } catch (error) {
     if (!(error instanceof AdminError)) throw error;
     if (error instanceof NodeNotRunning)
-      fail('process', 'The node is not running.', `Start it: watershed node start ${folder}`);
+      fail('process', 'The node is not running.', `Start it: ${startCommandOf(folder)}`);
     else {
       state = 'unresponsive';
       if (error instanceof OtherProtocol) fail('release', error.message, UPGRADE_ADVICE);
@@ -188,6 +191,11 @@ async function completeFacts(
     isKeyExposed: process.platform !== 'win32' && (statSync(join(folder, 'key.pem')).mode & 0o077) !== 0,
     damagedLogs: listDamagedLogs(folder),
   };
+}
+
+function startCommandOf(folder: string): string {
+  const service = findService(folder);
+  return service?.isInstalled ? `sudo systemctl start ${service.name}` : `watershed node start ${folder}`;
 }
 
 function failInto(problems: Problem[]): (area: Problem['area'], message: string, remedy: string) => void {

@@ -1,5 +1,5 @@
 /**
- * Follows the operator's guide through 400 days. The nodes keep running while their clocks jump, and a member uses the
+ * Follows the operator's guide to a service, and through 400 days. The nodes keep running while their clocks jump, and a member uses the
  * page in Chromium. Each runbook starts a day after its incident, when gossip has long forgotten a dead node.
  */
 import { execFileSync } from 'node:child_process';
@@ -7,9 +7,10 @@ import { cpSync, mkdirSync, readdirSync, readFileSync, rmSync, symlinkSync, writ
 import { join } from 'node:path';
 import { expect } from 'chai';
 import { parse, stringify } from 'yaml';
-import { issueCertificate } from '../real/pilot/certificate.ts';
-import { Guide, RUNBOOKS } from '../real/pilot/guide.ts';
-import { ROOT, type Job } from '../real/pilot/machines.ts';
+import { canHostServices, OPERATOR, ServiceHost } from '../live/systemd/support/service-host.ts';
+import { issueCertificate, renewCertificate } from '../real/pilot/certificate.ts';
+import { Guide, OPERATORS_TEXT, RUNBOOKS, sectionOf } from '../real/pilot/guide.ts';
+import { Machines, ROOT, type Job } from '../real/pilot/machines.ts';
 import { Member } from '../real/pilot/member.ts';
 import { hasOllama, startOllama } from '../real/pilot/model-server.ts';
 import { LAST_DAY, LETTER, soon, Year } from '../real/pilot/year.ts';
@@ -24,6 +25,97 @@ function commandIn(remedy: string, start: string): string {
   expect(command, remedy).to.be.a('string');
   return command!;
 }
+
+describeLong("a cooperative's first day @root @browser @ollama", function () {
+  this.timeout(600_000).bail(true);
+  const [firstSteps, serviceSteps] = ['Start with one host', 'Run it as a service'].map((heading) =>
+    sectionOf(heading, OPERATORS_TEXT),
+  );
+  let machines: Machines;
+  let host: ServiceHost;
+  let vic: Member;
+  const variables: Record<string, string> = {};
+
+  /** On host A, only a line with `sudo` runs as root. */
+  const start = (line: string) =>
+    machines.spawn('Host A', host.wordsOf(machines.network.localise(line)), variables);
+
+  async function onHost(line: string): Promise<string> {
+    const job = start(line);
+    expect(await job.ended, job.output).to.equal(0);
+    return job.output;
+  }
+
+  async function expectServed(): Promise<void> {
+    expect(await soon('the chat', () => vic.chat('europe/assistant'))).to.contain('europe/paris');
+    await soon('the letter', () => vic.download());
+  }
+
+  function installCertificate(number: number): string {
+    const read = (name: string) => readFileSync(machines.path('Authority', name), 'utf8');
+    return host.renew(number, read('fullchain.pem'), read('privkey.pem'));
+  }
+
+  before(async function () {
+    if (!hasOllama() || !canHostServices()) return this.skip();
+    machines = new Machines();
+    host = await ServiceHost.open();
+    vic = await Member.open(this, machines);
+    await issueCertificate(machines);
+    variables['CERTS'] = installCertificate(1);
+    host.sudo(`chown -R ${OPERATOR} /etc/letsencrypt/archive`);
+    await startOllama(machines);
+  });
+  after(async () => {
+    await vic?.close();
+    await machines?.close();
+    await host?.close();
+  });
+
+  it('six commands give a member a service that does not run as root', async () => {
+    const [key, exported, node, sign, invite, ...others] = firstSteps!.steps.map(({ line }) => line);
+    expect(others).to.deep.equal([]);
+    variables['ANN'] = (await machines.run('Ann', key!)).out.trim();
+    await machines.run('Ann', exported!);
+    const pilot = start(node!);
+    await soon('paris starts', () => void expect(pilot.output).to.contain('=verified'));
+    await machines.run('Ann', sign!, { PARIS: fingerprintOf(pilot) });
+    await vic.join((await machines.run('Ann', invite!)).out.trim());
+    await soon('the upload', () => vic.upload('letter.txt', LETTER));
+
+    const [install, status] = serviceSteps!.steps.map(({ line }) => line);
+    await onHost(`${install} --yes`);
+    expect(await pilot.ended).to.equal(0);
+    await expectServed();
+    await soon('the status', async () => void expect(await onHost(status!)).to.contain('No problems'));
+    const user = host.sudo('stat -c %U "/proc/$(systemctl show --value watershed-paris)/task"');
+    expect(user).to.equal('watershed-paris');
+  });
+
+  it('the service serves a renewed certificate without a command', async () => {
+    await renewCertificate(machines);
+    installCertificate(2);
+    host.fireTimers();
+    const served = 'openssl s_client -connect 192.0.2.1:7443 </dev/null | openssl x509';
+    const renewed = readFileSync(machines.path('Authority', 'cert.pem'), 'utf8');
+    await soon(
+      'the renewal',
+      async () => void expect((await machines.run('Ann', served)).out).to.equal(renewed),
+    );
+    await expectServed();
+  });
+
+  it("the guide's commands restart, back up, update and remove the service", async () => {
+    await onHost('echo a passphrase for the pilot >passphrase.txt');
+    for (const hint of ['restart', 'backup', 'install-service', 'uninstall-service']) {
+      const line = new RegExp(`\\| \`(sudo [^\`]* ${hint} [^\`]*)\``).exec(serviceSteps!.text)![1]!;
+      await onHost(line.replace('FILE', '/srv/paris.backup').replace(/-service .*/, '$& --yes'));
+    }
+    host.sudo(`chown -R ${OPERATOR} /etc/letsencrypt/archive`);
+    start('watershed node start ./paris');
+    await expectServed();
+  });
+});
 
 describeLong("a cooperative's first 400 days @browser @ollama", function () {
   this.timeout(1_800_000).bail(true);

@@ -147,6 +147,7 @@ const TABLE: readonly Classified[] = [
     commands: {
       ...withArguments('', 'zoom, tables, shrink, live, recover, pod pack, cluster found'),
       ...withArguments('', 'init, backup, restore, acknowledge-restore, confirm-move, salvage', 'node'),
+      ...withArguments('', 'install-service, uninstall-service', 'node'),
     },
   },
 ];

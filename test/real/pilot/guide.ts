@@ -5,7 +5,10 @@ import { expect } from 'chai';
 const read = (name: string) =>
   readFileSync(new URL(`../../../docs/guides/${name}.md`, import.meta.url), 'utf8');
 const RUNBOOKS_TEXT = read('runbooks');
-const [SET_UP, SPECIAL_CASES] = read('operators').split(/^(?=## Special cases)/m);
+export const OPERATORS_TEXT = read('operators');
+/** The later sections show nodes in terminals, so the service has its own test. */
+const WITHOUT_SERVICE = OPERATORS_TEXT.replace(/^## Run it as a service\n[^]*?(?=^## )/m, '');
+const [SET_UP, SPECIAL_CASES] = WITHOUT_SERVICE.split(/^(?=## Special cases)/m);
 /** The pilot goes through the runbooks before the special cases. */
 const TEXT = SET_UP + RUNBOOKS_TEXT + SPECIAL_CASES;
 
