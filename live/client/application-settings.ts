@@ -42,7 +42,7 @@ const CLAUDE_CODE: CodingAgent = {
   configure: configureClaudeCode,
 };
 
-const MAX_OUTPUT_TOKENS = 8_192;
+const MAX_OUTPUT_TOKENS = 16_384;
 /** Stands for the API key among the values of variables. */
 const KEY = Symbol('API key');
 
@@ -116,7 +116,7 @@ function configureCodex(url: string, models: readonly OfferedModel[]): Settings 
 function configureOpencode(url: string, models: readonly OfferedModel[]): Settings {
   const entries = models.map(({ name, contextTokens }) => {
     if (contextTokens === null) return `${quote(name)}: {}`;
-    const limit = `{ "context": ${contextTokens}, "output": ${outputTokensOf(contextTokens)} }`;
+    const limit = `{ "context": ${contextTokens}, "output": ${limitOutput(contextTokens / 4)} }`;
     return `${quote(name)}: { "limit": ${limit} }`;
   });
   const text = `{
@@ -148,7 +148,8 @@ function configureClaudeCode(url: string, models: readonly OfferedModel[]): Sett
     CLAUDE_CODE_DISABLE_NONESSENTIAL_TRAFFIC: '1',
     ...(contextTokens !== null && {
       CLAUDE_CODE_MAX_CONTEXT_TOKENS: String(contextTokens),
-      CLAUDE_CODE_MAX_OUTPUT_TOKENS: String(outputTokensOf(contextTokens)),
+      // It compacts when this limit and 13,000 more tokens no longer fit. With a quarter of 32,768, that is at once.
+      CLAUDE_CODE_MAX_OUTPUT_TOKENS: String(limitOutput(contextTokens / 8)),
     }),
   });
 }
@@ -177,8 +178,8 @@ function anthropicVariables(url: string): Variables {
   return { ANTHROPIC_BASE_URL: `${url}/anthropic`, ANTHROPIC_AUTH_TOKEN: KEY };
 }
 
-function outputTokensOf(contextTokens: number): number {
-  return Math.min(MAX_OUTPUT_TOKENS, Math.floor(contextTokens / 4));
+function limitOutput(tokens: number): number {
+  return Math.min(MAX_OUTPUT_TOKENS, Math.floor(tokens));
 }
 
 function exportAll(variables: Variables): Settings {

@@ -43,7 +43,7 @@ describe('settings for applications', () => {
           npm: '@ai-sdk/openai-compatible',
           options: { baseURL: `${URL}/openai/v1`, apiKey: '{env:WATERSHED_API_KEY}' },
           models: {
-            'a/coder': { limit: { context: 65_536, output: 8_192 } },
+            'a/coder': { limit: { context: 65_536, output: 16_384 } },
             'a/medium': { limit: { context: 16_384, output: 4_096 } },
           },
         },
@@ -58,6 +58,7 @@ describe('settings for applications', () => {
       ANTHROPIC_MODEL: 'a/coder',
       ANTHROPIC_DEFAULT_HAIKU_MODEL: 'a/coder',
       CLAUDE_CODE_MAX_CONTEXT_TOKENS: '65536',
+      CLAUDE_CODE_MAX_OUTPUT_TOKENS: '8192',
     });
   });
 
