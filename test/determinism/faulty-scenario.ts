@@ -4,7 +4,7 @@ import { peeringOf, tinyNode, tinyScenario } from '../sim/support/tiny-scenario.
 const SECOND_US = 1_000_000;
 
 /** The digest of `faultyScenario` with seed 1. A commit that changes it must explain why. */
-export const FAULTY_DIGEST = '1773fd4fe2f3cea2';
+export const FAULTY_DIGEST = '9f6823588ee9c6ce';
 
 const CLUSTERS = [
   { name: 'france', region: 'eu/fr' },

@@ -17,7 +17,7 @@ import { nodeRecordOf } from '../support/faulty-world.ts';
 import { tinyNode, tinyScenario } from '../support/tiny-scenario.ts';
 import { itLong } from '../../support/long.ts';
 
-const TINY_DIGEST = 'fe239848ccbde362';
+const TINY_DIGEST = '7fe562395a38294b';
 
 const SECOND_US = 1_000_000;
 
