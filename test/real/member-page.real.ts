@@ -12,23 +12,25 @@ import { eventually, Hosts, must, type Host } from '../live/hosts.ts';
 import type { Json } from '../live/support/pilot.ts';
 import { answer, delta, events, ScriptedServer } from '../live/upstream/scripted-server.ts';
 import { startBrowser, type TestBrowser } from '../viz/support/browser.ts';
-import { checkScreen, choose, configure, download, press, say, see, unfold, visit } from './member-steps.ts';
+import {
+  checkKeySettings,
+  checkScreen,
+  choose,
+  configure,
+  createAccount,
+  download,
+  press,
+  say,
+  see,
+  seeReplicas,
+  unfold,
+  visit,
+} from './member-steps.ts';
 
 const MODEL = 'smollm2/135m-instruct';
 const MARKUP = '<img src=x onerror="document.title=1"><b>Rivers</b>';
 const DIARY = Buffer.from([0, 255, 10, 13, ...Buffer.from('Dear diary')]);
 const NAME = 'my diary é.txt';
-
-/** Reopens the list of replicas until it has both pod hosts, because a busy host may not answer in time. */
-function seeReplicas(page: Page): Promise<void> {
-  return eventually('two replicas', async () => {
-    await unfold(page, 'Where it is');
-    await page
-      .getByText(/^France.* on village.*, encrypted$/)
-      .nth(1)
-      .waitFor({ timeout: 5_000 });
-  });
-}
 
 describe('the member page @browser', function () {
   this.timeout(240_000);
@@ -65,25 +67,6 @@ describe('the member page @browser', function () {
     await page.addInitScript('performance.setResourceTimingBufferSize(10_000)');
     await page.goto(url);
     return page;
-  }
-
-  async function createAccount(page: Page): Promise<string> {
-    await press(page, 'Create my account');
-    await see(page, 'Your account is open');
-    expect(new URL(page.url()).hash).to.equal('');
-    // Reloading must not skip the recovery file.
-    await page.reload();
-    const file = await download(page, 'Save recovery file');
-    await checkScreen(page, 'recovery');
-    await press(page, 'I have saved it');
-    await eventually('the other nodes know the account', async () => {
-      await page.reload();
-      await visit(page, 'Files');
-      await page.getByText('You have no files').waitFor({ timeout: 10_000 });
-      await visit(page, 'Chat');
-      await page.getByLabel('Your message').waitFor({ timeout: 10_000 });
-    });
-    return file;
   }
 
   /** Reloads the Bill tab until it shows the text, because usage records take a moment to reach the account's gateways. */
@@ -261,15 +244,7 @@ describe('the member page @browser', function () {
       ).status;
     await eventually('the key works', async () => (await ask()) === 200);
     for (const history of ['text', ['unanswered'], [1, 2]]) expect(await ask(history)).to.equal(400);
-    await unfold(ann, 'OpenAI libraries');
-    expect(await ann.getByLabel('Shell commands for OpenAI libraries').inputValue()).to.include(
-      `OPENAI_BASE_URL=${new URL(ann.url()).origin}/openai/v1`,
-    );
-    await checkScreen(ann, 'account');
-    await visit(ann, 'Chat');
-    await visit(ann, 'Account');
-    await unfold(ann, 'Settings for laptop');
-    await see(ann, `${MODEL}: `);
+    await checkKeySettings(ann, 'laptop', MODEL);
     await press(ann, 'Revoke laptop');
     await see(ann, 'Revoked');
     expect(await ask()).to.equal(401);

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { expect } from 'chai';
 import type { Page } from 'playwright-core';
 import { parse, stringify } from 'yaml';
-import type { Host } from '../live/hosts.ts';
+import { eventually, type Host } from '../live/hosts.ts';
 import type { Json } from '../live/support/pilot.ts';
 import { expectAccessible } from '../viz/support/accessibility.ts';
 
@@ -49,4 +49,48 @@ export function configure({ folder }: Host, change: (settings: Json) => object):
   const path = join(folder, 'node.yaml');
   const settings = parse(readFileSync(path, 'utf8'));
   writeFileSync(path, stringify({ ...settings, ...change(settings) }));
+}
+
+/** Reopens the list of replicas until it has both pod hosts, because a busy host may not answer in time. */
+export function seeReplicas(page: Page): Promise<void> {
+  return eventually('two replicas', async () => {
+    await unfold(page, 'Where it is');
+    await page
+      .getByText(/^France.* on village.*, encrypted$/)
+      .nth(1)
+      .waitFor({ timeout: 5_000 });
+  });
+}
+
+/** Returns the path of the recovery file. */
+export async function createAccount(page: Page): Promise<string> {
+  await press(page, 'Create my account');
+  await see(page, 'Your account is open');
+  expect(new URL(page.url()).hash).to.equal('');
+  // Reloading must not skip the recovery file.
+  await page.reload();
+  const file = await download(page, 'Save recovery file');
+  await checkScreen(page, 'recovery');
+  await press(page, 'I have saved it');
+  await eventually('the other nodes know the account', async () => {
+    await page.reload();
+    await visit(page, 'Files');
+    await page.getByText('You have no files').waitFor({ timeout: 10_000 });
+    await visit(page, 'Chat');
+    await page.getByLabel('Your message').waitFor({ timeout: 10_000 });
+  });
+  return file;
+}
+
+/** Checks the settings of a key that has just been created, and that they can be shown again. */
+export async function checkKeySettings(page: Page, label: string, model: string): Promise<void> {
+  await unfold(page, 'OpenAI libraries');
+  expect(await page.getByLabel('Shell commands for OpenAI libraries').inputValue()).to.include(
+    `OPENAI_BASE_URL=${new URL(page.url()).origin}/openai/v1`,
+  );
+  await checkScreen(page, 'account');
+  await visit(page, 'Chat');
+  await visit(page, 'Account');
+  await unfold(page, `Settings for ${label}`);
+  await see(page, `${model}: `);
 }
