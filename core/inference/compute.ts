@@ -1,10 +1,8 @@
-import { NEVER_US, type Now } from '../kernel/time.ts';
+import { NEVER_US } from '../kernel/time.ts';
 import { mark } from '../kernel/marks.ts';
-import { drainReasonOf } from '../membership/affiliation.ts';
 import type { Envelope } from '../kernel/envelope.ts';
 import {
   ANSWER,
-  REFUSED,
   WORKING,
   type Answer,
   type Inferred,
@@ -17,9 +15,7 @@ import { countRefusal, REFUSAL_LATE } from '../base/refusals.ts';
 import { optional, integer, list, record, type Of } from '../kernel/shape.ts';
 import { KeepAlives } from '../base/keep-alives.ts';
 import { reply } from '../base/send.ts';
-import { countJob, findVersion } from '../models/model-host.ts';
-import { AGENT_USE, COMPUTE_USE } from '../schema/consent-documents.ts';
-import { isRegionAllowed } from '../schema/regions.ts';
+import { countJob } from '../models/model-host.ts';
 import {
   createDuplicateCache,
   findCachedOutcome,
@@ -27,31 +23,15 @@ import {
   cacheOutcome,
 } from '../base/duplicate-cache.ts';
 import {
-  CONSENT_REQUIRED,
   DEADLINE_EXCEEDED,
   INVALID_REQUEST,
-  isRetryable,
   NO_CAPABLE_NODE,
-  NO_ELIGIBLE_NODE,
   NOT_ADMITTED,
   NOT_READY,
   OVERLOADED,
-  REJECTED_RATE_LIMIT,
-  REJECTED_REGION,
-  REJECTED_UPSTREAM,
   STAGE_CLUSTER,
-  TRUST_TOO_LOW,
-  type ErrorCode,
 } from '../schema/outcomes.ts';
-import {
-  deadlineLimitUs,
-  isTooLate,
-  pauseLimitUs,
-  type RequestSpec,
-  type Run,
-} from '../schema/request-spec.ts';
-import { ownTrust, TRUST_LEVELS } from '../trust/attestation.ts';
-import { isStep } from '../schema/agent-plan.ts';
+import { deadlineLimitUs, pauseLimitUs } from '../schema/request-spec.ts';
 import {
   awaitsLease,
   isSameJob,
@@ -71,29 +51,34 @@ import {
 } from '../schema/infer-failures.ts';
 import { onConsentAlarm } from './consent-watch.ts';
 import { releasePieces, runIdOf } from './job-pieces.ts';
-import { findUpstreamError, regionOfModel } from './upstreams.ts';
+import { regionOfModel } from './upstreams.ts';
 import { createFetches, applyPodReply } from './pod-context.ts';
-import { findPodsError } from '../consent/request-validation.ts';
-import { minTrustOf, isPermitted, servingOperation } from '../trust/permissions.ts';
-import { freeCapacity, wouldMissDeadline } from './queue-limits.ts';
-import { serviceTimesShape, typicalJobUs } from './service-times.ts';
+import { wouldMissDeadline } from './queue-limits.ts';
+import { serviceTimesShape } from './service-times.ts';
 import { countRunning, timeJob } from './load.ts';
 import { countTrialJob, isTrialJob, nextTrialJob, startTrialJob } from './trial-jobs.ts';
-import { because, type Reason } from '../wording/reason.ts';
+import { because } from '../wording/reason.ts';
 import { orderOf } from '../schema/priority.ts';
-import { exceedsPromptShare, type Claim } from '../schema/shares.ts';
-import { endTurn, findJobToShed, nextTurn } from './fair-queue.ts';
-import { isLimitedHere, nextArrivalUs, rateLimitDelayUs } from './rate-limit.ts';
+import { endTurn, nextTurn } from './fair-queue.ts';
+import { isLimitedHere, nextArrivalUs } from './rate-limit.ts';
 import { startJobs, TOO_SLOW } from './scheduling.ts';
-import { poolOf } from './slot-pools.ts';
 import { upstreamSlotsBody } from '../schema/device-bodies.ts';
 import { MAX_MODELS } from '../schema/manifest.ts';
 import { endOrphanedJobs } from './stopping.ts';
+import {
+  findConsentReason,
+  findDisplaced,
+  findReason,
+  refuse,
+  roomAfterUs,
+  type JobError,
+} from './admission.ts';
 
 /**
  * A compute node. It fills its slots (`slot-pools.ts`) with jobs, by priority and then by fair share (`fair-queue.ts`).
  *
- * This file admits and completes jobs (`jobs.ts`). `scheduling.ts` starts a job once `pod-context.ts` has its pods.
+ * This file accepts and completes jobs (`jobs.ts`), unless `admission.ts` refuses them.
+ * `scheduling.ts` starts a job once `pod-context.ts` has its pods.
  * While it runs, `job-pieces.ts` streams its output, and `consent-watch.ts` and `stopping.ts` can end it early.
  * `service-times.ts` learns how long jobs take, for admission (`queue-limits.ts`) and heartbeats (`load.ts`).
  * `trial-jobs.ts` tests a new model version that gets too few requests.
@@ -223,14 +208,6 @@ function accept(
   if (compute.nextWorkingUs === NEVER_US)
     compute.nextWorkingUs = now.monoUs + node.config.parameters.workingUs;
   startJobs(step, compute);
-}
-
-/** Returns the queued job to evict when the queue is full or the rate limit is reached, or null (R2-5, R2-13). */
-function findDisplaced(node: Node, compute: Compute, now: Now, want: Run, claim: Claim): Job | null {
-  const pool = poolOf(node, compute, want.model);
-  if (isLimitedHere(node, now, want) && rateLimitDelayUs(node, compute, now) > 0)
-    return findJobToShed(pool.jobs, claim, (job) => isLimitedHere(node, now, job.want));
-  return freeCapacity(node, compute, pool) === 0 ? findJobToShed(pool.jobs, claim) : null;
 }
 
 /** Evicts a queued job with OVERLOADED, so that its caller retries elsewhere or later. */
@@ -381,67 +358,6 @@ function fillSlots(step: Step, compute: Compute): void {
   if (job !== null) startTrialJob(step, ownCompute(step.node, compute), job);
 }
 
-interface JobError {
-  readonly code: ErrorCode;
-  readonly detail: Reason;
-  /** The retry delay, if it is not simply the time until a running job ends. */
-  readonly afterUs?: number;
-  /** The rejection reason, where the error code alone does not identify it. */
-  readonly reason?: number;
-}
-
-/** Returns the reason to refuse a job, or null. The node repeats the caller's checks and fails closed (R5.3-4). */
-function findReason(node: Node, compute: Compute, now: Now, want: Run, claim: Claim): JobError | null {
-  const draining = drainReasonOf(node);
-  if (draining !== null) return { code: NOT_READY, detail: draining };
-  if (want.timeLeftUs === 0 || isTooLate(want, now))
-    return { code: DEADLINE_EXCEEDED, detail: because('deadline-passed') };
-  if (!isRegionAllowed(want.allowedRegions, node.config.manifest.region))
-    return {
-      code: NO_ELIGIBLE_NODE,
-      detail: because('compute-region'),
-      reason: REJECTED_REGION,
-    };
-
-  if (findVersion(node, want.model, now) === null)
-    return { code: NO_CAPABLE_NODE, detail: because('model-not-installed') };
-  const upstream = findUpstreamError(node.config, want.model, want.allowedRegions, want.pods.length > 0);
-  if (upstream !== null) return { code: NO_ELIGIBLE_NODE, detail: upstream, reason: REJECTED_UPSTREAM };
-
-  const level = ownTrust(node, now);
-  const minTrust = minTrustOf(want.minTrust, want.pods.length > 0);
-  const operation = servingOperation(minTrust);
-  if (level < minTrust || !isPermitted(level, operation))
-    return { code: TRUST_TOO_LOW, detail: because('compute-trust', operation, TRUST_LEVELS[level]) };
-
-  if (exceedsPromptShare(compute.jobs, claim, want))
-    return { code: OVERLOADED, detail: because('share-used') };
-  const pool = poolOf(node, compute, want.model);
-  if (freeCapacity(node, compute, pool) === 0 && findJobToShed(pool.jobs, claim) === null)
-    return { code: OVERLOADED, detail: because('queue-full') };
-  const afterUs = isLimitedHere(node, now, want) ? rateLimitDelayUs(node, compute, now) : 0;
-  if (afterUs > 0 && findDisplaced(node, compute, now, want, claim) === null)
-    return {
-      code: OVERLOADED,
-      detail: because('peer-rate-limit'),
-      afterUs,
-      reason: REJECTED_RATE_LIMIT,
-    };
-  return null;
-}
-
-/** Returns a refusal unless the owner of every pod in the request has consented to this use (R6.2-4). */
-function findConsentReason(
-  node: Node,
-  now: Now,
-  { from, origin, attempt }: Envelope,
-  want: RequestSpec,
-): JobError | null {
-  const use = isStep(node, from, attempt) ? AGENT_USE : COMPUTE_USE;
-  const detail = findPodsError(node, now, want, origin, use);
-  return detail === null ? null : { code: CONSENT_REQUIRED, detail };
-}
-
 /** A bridge avoids a cluster for the retry delay of its refusal, so one full pod must not cause a long delay. */
 const MAX_POD_RETRY_US = 500_000;
 
@@ -460,23 +376,4 @@ export function onPodReadResult(step: Step, compute: Compute, envelope: Envelope
   }
   startJobs(step, compute);
   return true;
-}
-
-function refuse(
-  step: Step,
-  compute: Compute,
-  envelope: Envelope<typeof RUN>,
-  { code, detail, afterUs, reason }: JobError,
-): void {
-  const soonestUs = afterUs ?? roomAfterUs(step.node, compute, envelope.body);
-  const retryAfterUs = isRetryable(code) ? Math.max(MIN_JOB_RETRY_US, soonestUs) : 0;
-  const { cluster } = step.node.config.manifest;
-  const rejected = reason === undefined ? [] : [{ peer: step.node.self, cluster, reason }];
-  reply(step, envelope, REFUSED, { code, retryAfterUs, detail, rejected });
-}
-
-/** Returns the expected time until a running job of the request's pool ends. */
-function roomAfterUs(node: Node, compute: Compute, { model }: Run): number {
-  const { running, slots } = poolOf(node, compute, model);
-  return Math.ceil(typicalJobUs(compute.times, Math.max(0, running - 1)) / Math.max(1, slots));
 }

@@ -196,7 +196,10 @@ export class LanguageModel implements LoadedModel {
       throw new InvalidRequest('invalid_value', 'this model generates text; choose an embedding model');
     if (task.kind === 'text')
       return this.description.hasChatTemplate ? [{ role: 'user', content: task.text }] : task.text;
-    const field = UPSTREAM_FIELDS.find((name) => task.upstream[name] !== undefined);
+    // A reasoning effort is only a hint, which clients send to every model.
+    const field = UPSTREAM_FIELDS.find(
+      (name) => name !== 'reasoning_effort' && task.upstream[name] !== undefined,
+    );
     if (field !== undefined)
       throw new InvalidRequest('unsupported_parameter', `${field} needs a model on an upstream server`);
     if (task.kind === 'complete') return task.prompt;

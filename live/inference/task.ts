@@ -83,7 +83,7 @@ const EXTENDED_FIELDS = [
   'chat_template_kwargs',
 ] as const;
 
-/** OpenAI request fields that only upstream servers implement. A local model rejects a task that has any of them. */
+/** OpenAI request fields that only upstream servers implement. A local model rejects all but `reasoning_effort`. */
 export const UPSTREAM_FIELDS = [
   'tools',
   'tool_choice',

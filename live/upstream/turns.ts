@@ -15,7 +15,8 @@ export class Turns {
   async take<T>(share: number, signal: AbortSignal | undefined, work: () => Promise<T>): Promise<T> {
     const reservation = { tokens: Math.min(WHOLE, Math.max(1, Math.floor(share * WHOLE))) };
     try {
-      for await (const _ of this.budget.reserve(reservation)) if (signal?.aborted) break;
+      const waiting = this.budget.reserve(reservation);
+      while (!(await waiting.next()).done) if (signal?.aborted) break;
       return await work();
     } finally {
       this.budget.release(reservation);

@@ -86,7 +86,7 @@ describe("R2-13: an upstream server's slots", () => {
         for (const one of ['a', 'b'] as const)
           expect(servers.running(one)).to.have.length(Math.min(open[one], limits[one]));
       }
-      for (const _ of steps) for (const one of ['a', 'b']) servers.finishOne(one);
+      for (let i = 0; i < steps.length; i++) for (const one of ['a', 'b']) servers.finishOne(one);
       for (const [user, n] of servers.asked)
         expect(servers.rig.outcomes(user, n).map(({ kind }) => kind)).to.deep.equal([kinds.ANSWER]);
     });
