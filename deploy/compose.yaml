@@ -14,7 +14,7 @@
 #
 #   docker compose exec ollama ollama pull smollm2:135m
 #
-# Add `--profile monitoring` to `docker compose` to start Prometheus too.
+# To start Prometheus too, add its profile to that variable, as in `COMPOSE_PROFILES=ollama,monitoring`.
 #
 # Back up daily to storage on another machine, here /mnt/backups, which user 1000 must be able to write. Export
 # WATERSHED_PASSPHRASE first. Encrypted pods cannot be restored without the key file, node-ID.keys, which each backup updates there.

@@ -99,6 +99,6 @@ function* listNameNotes({ config, otherNames }: Upstream): Generator<Note> {
     code: 'upstream-name',
     message: `The upstream of ${config.model} does not list "${config.upstreamModel}", so requests may fail. It lists ${names.join(', ')}${more}.`,
     remedy:
-      'Set `upstreamModel` in node.yaml to a listed name, and restart. If the server answers to any name, as llama.cpp does, this note ends with the first successful request.',
+      'Set `upstreamModel` in node.yaml to a listed name, and restart. If the server answers to any name, this note ends with the first successful request.',
   };
 }

@@ -12,10 +12,12 @@ export interface Reported {
   /** What prevents a larger context. */
   readonly contextLimit?: 'model' | 'memory' | 'server' | 'settings' | undefined;
   readonly slots?: number | undefined;
+  /** The file of the model's weights, which several names may share. */
+  readonly weights?: string | undefined;
   readonly capabilities?: readonly Capability[] | undefined;
 }
 
-export interface Abilities extends Reported {
+export interface Abilities extends Omit<Reported, 'weights'> {
   readonly slots: number;
   readonly slotsSource: 'settings' | 'server' | 'default';
 }

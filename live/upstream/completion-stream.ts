@@ -16,6 +16,7 @@ import {
   malformed,
   parseObject,
   repeatedToken,
+  unparsableOutput,
   UpstreamError,
 } from './errors.ts';
 import type { GenerateTask } from './openai-dialect.ts';
@@ -106,10 +107,13 @@ export class CompletionStream {
     this.flush();
   }
 
-  /** Throws if the response has ended before the answer. */
+  /** Throws if the response has ended before the answer, or with a malformed tool call. */
   checkEnd(): void {
     if (this.finishReason === undefined)
       throw new UpstreamError("the upstream server's stream ended without a finish reason");
+    // An agent would report the error to the model, and pay for the same call again without end.
+    const isWellFormed = this.calls.every((call) => call.name !== '' && parseObject(call.arguments || '{}'));
+    if (!isWellFormed && this.finishReason !== 'length') throw unparsableOutput();
   }
 
   /** Passes on the output that has been read. */

@@ -152,10 +152,7 @@ export function errorOf(status: number, body: unknown): Error {
       `the upstream server rejected ${parameter ?? 'the request'} (HTTP ${code}); check the request's parameters`,
     );
   }
-  if ((code === 200 || code === 500) && OUTPUT_UNPARSABLE.test(message))
-    return new FaultyOutput(
-      'the model wrote a tool call or an answer that cannot be parsed; ask again, or use another model',
-    );
+  if ((code === 200 || code === 500) && OUTPUT_UNPARSABLE.test(message)) return unparsableOutput();
   if (OUT_OF_MEMORY.test(message))
     return new UpstreamError(
       "the upstream server has too little memory for the model; the node's operator must lower its context or use a smaller model",
@@ -191,6 +188,12 @@ export function missingCapability(capability: Capability): InvalidRequest {
   return new InvalidRequest(
     'unsupported_parameter',
     `this model does not support ${capability}; remove them from the request, or use another model`,
+  );
+}
+
+export function unparsableOutput(): FaultyOutput {
+  return new FaultyOutput(
+    'the model wrote a tool call or an answer that cannot be parsed; ask again, or use another model',
   );
 }
 

@@ -111,7 +111,10 @@ async function request(
     if (error instanceof ContextFull && stream.hasDelivered) return unfinished('length');
     if (error instanceof FaultyOutput) {
       stream.flush();
-      if (stream.text !== '' || stream.details.reasoning !== undefined) return unfinished('length');
+      const hasOutput = stream.text !== '' || stream.details.reasoning !== undefined;
+      if (hasOutput && target.ollama && sentLimit !== 1)
+        stream.counts ??= await countPrompt(target, task, job);
+      if (hasOutput) return unfinished('length');
       // An agent would take an empty answer for the end of its task, or ask for the rest of it.
       throw new InvalidRequest('invalid_model_output', error.message);
     }
@@ -134,6 +137,18 @@ async function request(
     promptTokens: counts.promptTokens,
     generatedTokens: capped(counts.generatedTokens),
   };
+}
+
+/** Ollama reports no counts for an answer that it has stopped. It still has the prompt cached, so asking again is cheap. */
+function countPrompt(
+  target: Target,
+  task: GenerateTask,
+  job: InferenceJob,
+): Promise<TokenCounts | undefined> {
+  return request(target, task, { ...job, maxTokens: 1, onText: () => undefined }, 1).then(
+    ({ promptTokens }) => ({ promptTokens, generatedTokens: 0 }),
+    () => undefined,
+  );
 }
 
 /** Returns a form of the task that the server may accept after this error, or null. */

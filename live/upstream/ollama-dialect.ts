@@ -110,6 +110,7 @@ export class OllamaStream extends CompletionStream {
   /** Some releases end a response in this way when the model repeats one token. A failure of the server has an error line. */
   override checkEnd(): void {
     if (this.finishReason === undefined) throw repeatedToken();
+    super.checkEnd();
   }
 
   protected override readLine(line: string): void {

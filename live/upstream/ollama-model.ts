@@ -49,8 +49,8 @@ export class OllamaModel {
   private loadedTokens: number | undefined;
   private expiresMs = 0;
   private loading: Promise<void> | undefined;
-  /** True from the node's own first load of the model until the first unmarked prompt. */
-  private isCacheEmpty: boolean | undefined;
+  /** True if the model was not loaded when the node started, so that it has no prompts from before. */
+  private startedEmpty: boolean | undefined;
 
   constructor(connection: Connection, config: UpstreamConfig, choices: ContextChoices) {
     this.connection = connection;
@@ -60,6 +60,11 @@ export class OllamaModel {
 
   get loadOptions(): LoadOptions {
     return { model: this.config.upstreamModel, shift: false, options: { num_ctx: this.askedTokens } };
+  }
+
+  /** Identifies the file of the model's weights, which copies of the model share. */
+  get weights(): string | undefined {
+    return /^FROM (.+)/m.exec(String(this.shown['modelfile']))?.[1];
   }
 
   get reported(): Reported {
@@ -98,11 +103,12 @@ export class OllamaModel {
     return this.loading;
   }
 
-  /** Empties the prompt cache by loading the model again. No other request reaches its store of evicted prompts. */
-  async clearCache(): Promise<void> {
-    const { isCacheEmpty } = this;
-    this.isCacheEmpty = false;
-    if (isCacheEmpty === true || this.isCloud) return;
+  /**
+   * Empties the prompt cache by loading the model again. No other request reaches its store of evicted prompts.
+   * @param isFirst true if the node has sent no unmarked prompt yet
+   */
+  async clearCache(isFirst: boolean): Promise<void> {
+    if ((isFirst && this.startedEmpty === true) || this.isCloud) return;
     await this.post('generate', { model: this.config.upstreamModel, keep_alive: 0 });
     // Ollama answers before it has unloaded the model, and a request in between would keep it loaded.
     const untilMs = performance.now() + MAX_UNLOAD_MS;
@@ -136,7 +142,7 @@ export class OllamaModel {
     if (!this.isCloud) {
       const { context, type } = this.config;
       const before = await this.find();
-      this.isCacheEmpty ??= before === undefined;
+      this.startedEmpty ??= before === undefined;
       if (context !== undefined || type === 'embedding') await this.load(context);
       else await this.chooseContext(before);
       if (type === 'chat') this.layout = await this.readLayout();

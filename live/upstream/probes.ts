@@ -47,7 +47,8 @@ export async function identify(
   const otherNames = own ? [] : models.map(({ id }) => id).filter((id) => typeof id === 'string');
   if (owner === 'llamacpp') {
     const reported = await inspectLlama(connection, upstreamModel, own ?? models[0]!, signal);
-    return { server: 'llama.cpp', otherNames, reported };
+    // A server that describes the model has it, under whatever name.
+    return { server: 'llama.cpp', otherNames: reported ? [] : otherNames, reported };
   }
   const contextTokens = positive(own?.['max_model_len'] ?? own?.['context_length']);
   const reported = contextTokens === undefined ? undefined : { contextTokens };
@@ -88,6 +89,7 @@ async function inspectLlama(
     contextTokens,
     contextLimit: contextTokens >= trainedTokens ? 'model' : 'server',
     slots: positive(props['total_slots']),
+    weights: typeof props['model_path'] === 'string' ? props['model_path'] : undefined,
     capabilities: isObject(caps) ? CAPABILITIES.filter((capability) => has[capability]) : undefined,
   };
 }

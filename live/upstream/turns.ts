@@ -7,6 +7,7 @@ export class Turns {
   private readonly budget = new CacheBudget(WHOLE);
   /** The last caller whose text goes to the server unmarked, and the clearing of the cache that precedes their jobs. */
   private owner: { readonly salt: string; readonly cleared: Promise<void> } | undefined;
+  private hasHadOwner = false;
 
   /**
    * Runs `work` once its share of the server is free, or at once when the signal is aborted.
@@ -29,12 +30,14 @@ export class Turns {
    */
   takeAfterClearing<T>(
     salt: string,
-    clear: () => Promise<void>,
+    clear: (isFirst: boolean) => Promise<void>,
     signal: AbortSignal | undefined,
     work: () => Promise<T>,
   ): Promise<T> {
     if (this.owner?.salt !== salt) {
-      const cleared = this.take(1, undefined, clear);
+      const isFirst = !this.hasHadOwner;
+      this.hasHadOwner = true;
+      const cleared = this.take(1, undefined, () => clear(isFirst));
       this.owner = { salt, cleared };
       cleared.catch(() => {
         if (this.owner?.cleared === cleared) this.owner = undefined;

@@ -7,21 +7,20 @@
 import { once } from 'node:events';
 import type { Backend, EmbedTask, InferenceJob, InferenceResult } from '../inference/task.ts';
 import { abilitiesOf, DEFAULT_SLOTS, type Abilities, type Reported } from './abilities.ts';
-import { CacheSalts } from './cache-salts.ts';
 import { readApiKey, type UpstreamConfig } from './config.ts';
 import { Connection, DEFAULT_LIMITS, type Limits } from './connection.ts';
-import { ContextChoices } from './context-choices.ts';
 import { embed, overwriteInputs } from './embedding.ts';
 import { ContextFull, describeFailure, LengthRejection, UpstreamBusy, UpstreamError } from './errors.ts';
 import { generate, type Result, type Target } from './generation.ts';
 import { Health } from './health.ts';
 import { markChat } from './ollama-markers.ts';
-import { OllamaModel } from './ollama-model.ts';
+import type { OllamaModel } from './ollama-model.ts';
 import type { GenerateTask } from './openai-dialect.ts';
 import { checkCloudName, identify, ignoreLastingError } from './probes.ts';
+import type { Turns } from './turns.ts';
+import { SharedModel } from './shared-model.ts';
 import { checkTask, explainOverflow, fitTask, resolveTask } from './task-checks.ts';
 import { promptOf, textBytes } from './token-estimates.ts';
-import { Turns } from './turns.ts';
 
 const PROBE_INTERVAL_MS = 15_000;
 /** Fewer than most text has, so that a reservation of the context is usually large enough. */
@@ -36,8 +35,7 @@ export class Upstream implements Backend {
   private readonly entry: UpstreamConfig;
   private readonly connection: Connection;
   private readonly ollamaModel: OllamaModel;
-  private readonly salts = new CacheSalts();
-  private readonly turns = new Turns();
+  private readonly shared: SharedModel;
   private reported: Reported = {};
   private timer: NodeJS.Timeout | undefined;
   private probing: Promise<void> | undefined;
@@ -50,7 +48,7 @@ export class Upstream implements Backend {
   private hasFilledContext = false;
 
   /** Reads the API key, but does not contact the server. Throws UpstreamConfigError if the key is missing. */
-  constructor(config: UpstreamConfig, limits: Partial<Limits> = {}, choices = new ContextChoices()) {
+  constructor(config: UpstreamConfig, limits: Partial<Limits> = {}, shared = new SharedModel([config])) {
     this.config = this.entry = config;
     const silence = config.silenceSeconds !== undefined && { idleMs: config.silenceSeconds * 1_000 };
     this.connection = new Connection(config.url, readApiKey(config), {
@@ -58,7 +56,8 @@ export class Upstream implements Backend {
       ...silence,
       ...limits,
     });
-    this.ollamaModel = new OllamaModel(this.connection, { ...config, server: 'ollama' }, choices);
+    this.shared = shared;
+    this.ollamaModel = shared.onOllama(this.connection);
   }
 
   get abilities(): Abilities {
@@ -121,7 +120,10 @@ export class Upstream implements Backend {
     } catch (error) {
       if (error instanceof LengthRejection) {
         this.health.noteOverflow();
-        this.reported = { contextTokens: error.contextTokens, ...this.reported };
+        this.reported = {
+          ...this.reported,
+          contextTokens: error.contextTokens ?? this.reported.contextTokens,
+        };
         throw explainOverflow(task, error, this.abilities);
       }
       if (error instanceof UpstreamError && !(error instanceof UpstreamBusy)) {
@@ -143,6 +145,11 @@ export class Upstream implements Backend {
 
   private get ollama(): OllamaModel | undefined {
     return this.config.server === 'ollama' ? this.ollamaModel : undefined;
+  }
+
+  private get turns(): Turns {
+    const { config, ollama, reported } = this;
+    return this.shared.caches.turnsAt(config, ollama?.weights ?? reported.weights ?? config.upstreamModel);
   }
 
   private async checkServer(): Promise<void> {
@@ -197,7 +204,8 @@ export class Upstream implements Backend {
       connection,
       config,
       ollama: this.ollama?.loadOptions,
-      salt: mayReuse && cachePartition !== undefined ? this.salts.of(cachePartition) : undefined,
+      salt:
+        mayReuse && cachePartition !== undefined ? this.shared.caches.salts.of(cachePartition) : undefined,
       onContextFull: () => (this.hasFilledContext = true),
     };
   }
@@ -212,18 +220,23 @@ export class Upstream implements Backend {
     const work = (): Promise<Result> => embed(target, task, job);
     if (!this.isIsolated || !['llama.cpp', 'ollama'].includes(this.config.server)) return work();
     const clear = (): Promise<void> => overwriteInputs(target, this.reported.slots ?? 1);
-    return this.turns.takeAfterClearing(this.salts.of(job.cachePartition), clear, job.signal, work);
+    return this.turns.takeAfterClearing(
+      this.shared.caches.salts.of(job.cachePartition),
+      clear,
+      job.signal,
+      work,
+    );
   }
 
   private async generate(task: GenerateTask, job: InferenceJob): Promise<Result> {
     const { ollama, turns } = this;
     const run = (sent = task): Promise<Result> => generate(this.targetOf(job), sent, job);
     if (ollama !== undefined && this.isIsolated) {
-      const salt = this.salts.of(job.cachePartition);
+      const salt = this.shared.caches.salts.of(job.cachePartition);
       // A marker would change a completion's text, and the answer that a seed promises to repeat.
       if (task.kind === 'chat' && task.sampling.seed === undefined)
         return turns.take(0, job.signal, () => run(markChat(task, salt, ollama.layout)));
-      return turns.takeAfterClearing(salt, () => ollama.clearCache(), job.signal, run);
+      return turns.takeAfterClearing(salt, (isFirst) => ollama.clearCache(isFirst), job.signal, run);
     }
     return turns.take(this.shareOfContext(task, job), job.signal, run).catch((error: unknown) => {
       if (!(error instanceof ContextFull)) throw error;

@@ -17,9 +17,7 @@ export interface ListedModel extends Partial<
 /** The models of the gateway's configuration, and the published models that have a stable version. */
 export async function knownModels(live: LiveNode, request: Request): Promise<ListedModel[]> {
   const { node } = live.driver;
-  // Without a board, the routes do not cover the peerings.
-  const routes =
-    isMemberPage(request) || live.board !== null ? await live.listRoutes(grantOf(live, request)) : [];
+  const routes = await live.listRoutes(grantOf(live, request));
   const names = new Set([
     ...node.config.models.map(({ name }) => name),
     ...(node.models?.registry.channels.keys() ?? []),
@@ -35,6 +33,8 @@ export async function usableModels(live: LiveNode, request: Request): Promise<Li
   const hasFixedTerms = isMemberPage(request) || grantOf(live, request) !== undefined;
   const hidden = hasFixedTerms ? ['blocked', 'overridable'] : ['blocked'];
   const models = await knownModels(live, request);
+  // Without a board, the routes do not cover the peerings.
+  if (live.board === null && !isMemberPage(request)) return models;
   return models.filter(({ afterRecovery = 'routed' }) => !hidden.includes(afterRecovery));
 }
 

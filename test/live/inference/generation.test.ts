@@ -114,6 +114,12 @@ describe('text generation', () => {
     expect((await failureOf(run(chat(hello.messages), { budgetTokens: 5 }))).code).to.equal('over_budget');
   });
 
+  it('ignores a reasoning effort', async () => {
+    const task = complete('a');
+    const { output } = await run({ ...task, upstream: { reasoning_effort: 'low' } } as Task);
+    expect(output).to.deep.equal((await run(task)).output);
+  });
+
   it("rejects the client's errors without quoting the request", async () => {
     const cases: [Task, string][] = [
       [chat('secret '.repeat(5_000)), 'context_length_exceeded'],

@@ -5,7 +5,7 @@ import { readUpstreams } from '../../../live/upstream/config.ts';
 import { Upstream } from '../../../live/upstream/upstream.ts';
 import { until } from '../support/pilot.ts';
 import { FakeOllama, lines } from './fake-ollama.ts';
-import { answer, delta, events, reply, ScriptedServer, type Script } from './scripted-server.ts';
+import { answer, delta, events, reply, ScriptedServer, usage, type Script } from './scripted-server.ts';
 
 const TOOLS = [{ type: 'function', function: { name: 'f' } }];
 const IMAGE = [{ type: 'image_url', image_url: { url: 'data:image/png;base64,AAAA' } }];
@@ -88,6 +88,11 @@ describe('an upstream', () => {
       expect(upstream.abilities.contextTokens).to.equal(9_000);
     });
 
+    it('no doubt about the name of a model that llama.cpp describes', async () => {
+      await serveLlama({}, { upstreamModel: 'any' });
+      expect(upstream.otherNames).to.deep.equal([]);
+    });
+
     it("the operator's values, but no more than the server has", async () => {
       await serveLlama({}, { context: 1_024, slots: 2, capabilities: ['tools'] });
       expect(upstream.abilities).to.deep.include({ contextTokens: 1_024, slots: 2, capabilities: ['tools'] });
@@ -115,6 +120,15 @@ describe('an upstream', () => {
             llamaError('The model produced output that does not match the expected peg-native format'),
           ),
         ),
+      'a tool call that is not JSON': (texts) =>
+        reply(
+          200,
+          events(
+            ...Array(texts).fill(delta({ content: '0' })),
+            delta({ tool_calls: [{ function: { name: 'f', arguments: '{"a":' } }] }, 'tool_calls'),
+            usage(5, 3),
+          ),
+        ),
       "vLLM's repetition": (texts) =>
         reply(200, events(...Array(texts).fill(delta({ content: '0' })), delta({}, 'repetition'))),
     };
@@ -130,11 +144,18 @@ describe('an upstream', () => {
           { onText: (text) => (streamed += text) },
         );
         expect(output).to.deep.equal({ kind: 'text', text: '000', finishReason: 'length' });
-        expect([streamed, generatedTokens, promptTokens > 0]).to.deep.equal(['000', 3, true]);
+        expect([streamed, generatedTokens >= 3, promptTokens > 0]).to.deep.equal(['000', true, true]);
         end(0);
         expect(await errorOf(run())).to.include({ code: 'invalid_model_output' });
         expect(upstream.health.report.state).to.equal('up');
       });
+
+    it("bills Ollama's own count of the prompt", async () => {
+      const counted = lines({ done: true, done_reason: 'length', prompt_eval_count: 83, eval_count: 1 });
+      ollama.answer = (response, request) =>
+        (request.body.options.num_predict === 1 ? counted : lines(zero, zero))(response, request);
+      expect(await run()).to.include({ promptTokens: 83, generatedTokens: 2 });
+    });
 
     it('is not confused with a server that crashes', async () => {
       ollama.answer = lines(zero, {

@@ -19,6 +19,7 @@ const INFO = {
   'llama.attention.head_count_kv': 2,
   'llama.embedding_length': 256,
 };
+const DETAILS = { family: 'llama', parameter_size: '1B', quantization_level: 'Q8_0' };
 const UNLOAD_MS = 30;
 
 type Template = (system: string | undefined, turns: string[], tools: string) => string;
@@ -77,6 +78,7 @@ export class FakeOllama {
     const size = WEIGHT_BYTES + this.loaded.context * BYTES_PER_TOKEN;
     const model = {
       name: 'm:latest',
+      details: DETAILS,
       size,
       size_vram: Math.min(size, this.gpuBytes),
       context_length: this.loaded.context,
@@ -90,7 +92,9 @@ export class FakeOllama {
     if (path === '/api/show')
       return reply(200, {
         capabilities,
+        details: DETAILS,
         system,
+        modelfile: '# FROM m:latest\n\nFROM /models/blobs/sha256-0123\n',
         model_info: { ...this.info, 'llama.context_length': modelContext },
       });
     clearTimeout(this.unloading);

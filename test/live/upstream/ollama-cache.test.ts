@@ -2,6 +2,7 @@ import { expect } from 'chai';
 import fc from 'fast-check';
 import type { Task } from '../../../live/inference/task.ts';
 import { readUpstreams } from '../../../live/upstream/config.ts';
+import { shareModels } from '../../../live/upstream/shared-model.ts';
 import { Upstream } from '../../../live/upstream/upstream.ts';
 import { testSeed } from '../../support/seeds.ts';
 import { FakeOllama, TEMPLATES } from './fake-ollama.ts';
@@ -90,6 +91,29 @@ describe("R6.1-7: Ollama's prompt cache", () => {
     expect(body.messages.slice(1)).to.deep.equal(TURNS);
     expect((await send('ann', chat([secret('system'), ...TURNS]))).text).not.to.include('French');
   });
+
+  for (const second of [{ upstreamModel: 'm:latest', context: 2_048 }, { upstreamModel: 'copy' }])
+    it(`is not shared through a second entry for ${second.upstreamModel}, which causes no load either`, async () => {
+      const { url } = ollama.server;
+      const entries = readUpstreams([
+        { model: 'm', url },
+        { model: 'n', url: url.replace('/v1', ''), ...second },
+      ]);
+      const shared = shareModels(entries);
+      const both = entries.map((entry, i) => new Upstream(entry, {}, shared[i]));
+      const sendTo = (i: number, caller: string, task: Task) => {
+        upstream = both[i];
+        return send(caller, task);
+      };
+      for (const one of both) await one.probe();
+      ollama.loads.length = 0;
+      for (const i of [0, 1, 0]) await sendTo(i, 'ann', COMPLETION);
+      expect(ollama.loads).to.deep.equal([]);
+      await sendTo(1, 'bob', { ...COMPLETION, prompt: 'other' });
+      await sendTo(0, 'ann', COMPLETION);
+      expect((await sendTo(1, 'bob', COMPLETION)).cached).to.equal('');
+      both[0].close();
+    });
 
   it('is shared, and prompts are unchanged, if the operator allows it', async () => {
     configure({ reusePrefix: true });

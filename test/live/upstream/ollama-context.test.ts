@@ -8,7 +8,8 @@ import {
   reportUpstream,
 } from '../../../live/ops/upstream-status.ts';
 import { readUpstreams } from '../../../live/upstream/config.ts';
-import { CHOICES_FILE, ContextChoices } from '../../../live/upstream/context-choices.ts';
+import { CHOICES_FILE } from '../../../live/upstream/context-choices.ts';
+import { shareModels } from '../../../live/upstream/shared-model.ts';
 import { Upstream } from '../../../live/upstream/upstream.ts';
 import { makeFolder, removeFolder } from '../support/pilot.ts';
 import { BYTES_PER_TOKEN, FakeOllama, WEIGHT_BYTES } from './fake-ollama.ts';
@@ -22,7 +23,7 @@ describe("Ollama's context", () => {
   async function startNode(fields: object = {}): Promise<number | undefined> {
     upstream?.close();
     const [entry] = readUpstreams([{ model: 'm', url: ollama.server.url, ...fields }]);
-    upstream = new Upstream(entry, {}, new ContextChoices(folder));
+    upstream = new Upstream(entry, {}, shareModels([entry], folder)[0]);
     await upstream.probe();
     return upstream.abilities.contextTokens;
   }
