@@ -30,9 +30,9 @@ export async function installService(folder: string, yes: boolean): Promise<void
     throw new CommandFailed(`${(error as Error).message}\n${outcome}`);
   }
   printLine(`The node runs as the service ${service.name}, and starts at boot.`);
-  console.log(`  Status:  ${asRoot('status', folder)}`);
+  console.log(`  Status:  ${asRoot('status', service.origin)}`);
   console.log(`  Log:     sudo journalctl -u ${service.name}`);
-  console.log(`  Undo:    ${asRoot('uninstall-service', folder)}`);
+  console.log(`  Undo:    ${asRoot('uninstall-service', service.origin)}`);
 }
 
 export async function uninstallService(folder: string, yes: boolean): Promise<void> {

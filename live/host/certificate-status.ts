@@ -5,6 +5,8 @@ import type { NodeSettings } from '../folder/settings.ts';
 import { expiryOfCertificate } from '../http/access/certificate-expiry.ts';
 import { certificateFilesOf, readCertificate } from '../http/access/user-certificate.ts';
 import { error, warning, type Problem } from '../ops/problem.ts';
+import { findCertificateFailure } from '../systemd/certificate.ts';
+import { findService } from '../systemd/installation.ts';
 import type { Expiry } from './expiry.ts';
 import type { NodeReport } from './node-report.ts';
 
@@ -31,6 +33,20 @@ export function judgeCertificate(
     'Correct the files before you restart the node, which cannot start with them. It tries again every minute.',
   );
   return { expiries: [expiry], problems: [problem] };
+}
+
+/** A service serves copies, which stay valid for a while after their originals have become unusable. */
+export function checkCertificateSource(folder: string): Problem[] {
+  const service = process.geteuid?.() === 0 ? findService(folder) : null;
+  const failure = service && findCertificateFailure(service);
+  if (failure === null) return [];
+  return [
+    warning(
+      'settings',
+      `The service cannot get renewals of its certificate: ${failure}.`,
+      'Correct those files, or name others in node.yaml and repeat `watershed node install-service`.',
+    ),
+  ];
 }
 
 function judgeFiles(folder: string, settings: NodeSettings | null): CertificateStatus {

@@ -61,6 +61,6 @@ export function describeDeniedFiles(
   const named = paths.slice(0, 3).join(', ') + (paths.length > 3 ? ` and ${paths.length - 3} more` : '');
   return {
     message: `User ${uid} has no permission to use ${named}. A command may have been run as root.`,
-    remedy: `If that user runs the node, run as root: chown -R ${uid} ${folder} && chmod -R u+rwX ${folder}`,
+    remedy: `If root runs the node, use sudo. If that user runs the node, run as root: chown -R ${uid} ${folder} && chmod -R u+rwX ${folder}`,
   };
 }

@@ -5,7 +5,7 @@ import { KeyError, readIdentity, type Identity } from '../base/identity.ts';
 import type { UpstreamReport } from '../ops/upstream-status.ts';
 import { listDamagedLogs } from '../devices/record-log.ts';
 import { AdminError, callAdmin, NodeNotRunning, OtherProtocol } from '../folder/admin-socket.ts';
-import { judgeCertificate } from './certificate-status.ts';
+import { checkCertificateSource, judgeCertificate } from './certificate-status.ts';
 import { diagnose, type Facts, type Problem } from './diagnosis.ts';
 import type { Expiry } from './expiry.ts';
 import { describeDeniedFiles, findDeniedFiles } from './file-access.ts';
@@ -147,7 +147,7 @@ export async function statusOf(folder: string): Promise<NodeStatus> {
     pods: report?.pods ?? null,
     stop: stopVerdictOf(report),
     billing: report?.billing ?? null,
-    problems: [...problems, ...diagnose(facts)],
+    problems: [...problems, ...checkCertificateSource(folder), ...diagnose(facts)],
     notes: [
       ...(denied === null && report?.isClosed !== true ? listRestoreNotes(folder) : []),
       ...(report?.notes ?? []),

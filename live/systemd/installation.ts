@@ -86,14 +86,17 @@ export function chooseName(nodeName: string, id: string, isTaken: (name: string)
 
 /** Returns the service of a node's folder, which may be given by its former path. */
 export function findService(folder: string): Service | null {
-  if (process.platform !== 'linux') return null;
   const path = realPathOf(folder);
-  const services = readdirSync('/etc')
+  return listServices().find((service) => service.folder === path || service.origin === path) ?? null;
+}
+
+export function listServices(): Service[] {
+  if (process.platform !== 'linux') return [];
+  return readdirSync('/etc')
     .filter((name) => name.startsWith(PREFIX))
     .map((name) => join('/etc', name, RECORD_FILE))
     .filter((file) => existsSync(file))
     .map((file) => JSON.parse(readFileSync(file, 'utf8')) as Service);
-  return services.find((service) => service.folder === path || service.origin === path) ?? null;
 }
 
 export function saveService(service: Service): void {

@@ -1,17 +1,19 @@
 /** Works out what an installation changes. It changes nothing, and throws ServiceError if the service could not work. */
 import { existsSync, lstatSync, readlinkSync, realpathSync, statSync } from 'node:fs';
 import { dirname, isAbsolute, join, resolve } from 'node:path';
-import { readIdentity } from '../base/identity.ts';
+import { KEY_FILE, readIdentity } from '../base/identity.ts';
 import { portsOf } from '../folder/node-config.ts';
 import { readSettings, type NodeSettings } from '../folder/settings.ts';
 import { planEnvironment, type EnvironmentPlan } from './environment.ts';
-import { isCertificate, planPaths } from './named-files.ts';
+import { certificateCopiesOf, findCertificateFailure } from './certificate.ts';
+import { planPaths } from './named-files.ts';
 import { askNode, readEnvironment, type PilotReport } from './pilot.ts';
 import { planProgram, type Program, type ProgramPlan } from './program.ts';
 import { canReach } from './reach.ts';
 import {
   chooseName,
   findService,
+  listServices,
   placesOf,
   ServiceError,
   UNITS_FOLDER,
@@ -49,6 +51,8 @@ export async function planInstallation(given: string, current: Program): Promise
   const variables = { ...process.env, ...own };
   const base = earlier ?? describeNew(folder, settings, own['HOME']);
   const service = { ...base, changes: await planPaths(base, folder, settings) };
+  const failure = findCertificateFailure(service);
+  if (failure !== null) throw new ServiceError(failure);
   const program = planProgram(current);
   const copy = placesOf(service.name).program;
   const units = formatUnits({
@@ -59,15 +63,21 @@ export async function planInstallation(given: string, current: Program): Promise
     drainSeconds: settings.drainTimeout / 1e6,
     hasPrivilegedPort: portsOf(settings).some(({ port }) => port > 0 && port < FIRST_UNPRIVILEGED_PORT),
     gpuGroups: (settings.compute?.provider ?? 'cpu') === 'cpu' ? null : GPU_GROUPS.filter(hasGroup),
-    certificateCopies: service.changes
-      .filter(isCertificate)
-      .flatMap(({ source, after }) => (source === undefined ? [] : [{ source, target: after }])),
+    certificateCopies: certificateCopiesOf(service),
   });
   return { service, pilot, program, units, environment: planEnvironment(service, settings, variables) };
 }
 
 function describeNew(origin: string, settings: NodeSettings, home: string | undefined): Service {
-  const name = chooseName(settings.name, readIdentity(origin).id, isTaken);
+  const { id } = readIdentity(origin);
+  const twin = listServices().find(
+    ({ folder }) => existsSync(join(folder, KEY_FILE)) && readIdentity(folder).id === id,
+  );
+  if (twin !== undefined)
+    throw new ServiceError(
+      `${twin.name} already runs this node from ${twin.folder}; uninstall that service first`,
+    );
+  const name = chooseName(settings.name, id, isTaken);
   const { uid, gid, dev } = statSync(origin);
   const isMoved = !canReach(origin);
   if (isMoved && dev !== statSync(dirname(origin)).dev)

@@ -98,12 +98,18 @@ WantedBy=multi-user.target
 `;
 }
 
+/** Succeeds if the certificate in the file $1 belongs to the key in $2. A renewal replaces the two one after the other. */
+const IS_PAIR =
+  'one=$(openssl x509 -pubkey -noout -in "$1") && other=$(openssl pkey -pubout -in "$2") && test "$one" = "$other"';
+
 /** Each renewal may create a key that only root can read, so root copies it. The node reloads the copies by itself. */
 function formatCopier({ name, certificateCopies }: UnitChoices): string {
   const lines = certificateCopies.map(
     ({ source, target }) =>
       `ExecStart=${command('install', '--compare', '--mode=640', `--group=${name}`, source, target)}`,
   );
+  const sources = certificateCopies.map(({ source }) => source);
+  if (sources.length === 2) lines.unshift(`ExecStart=${command('sh', '-c', IS_PAIR, 'sh', ...sources)}`);
   return `${HEADER}
 [Unit]
 Description=Copy the certificate of ${name}

@@ -173,6 +173,28 @@ describe('a pilot that becomes a service @root', function () {
     });
   });
 
+  it('keeps its copies, and says so, while the originals do not match', async () => {
+    const key = '/etc/letsencrypt/live/paris/privkey.pem';
+    const copy = read('/etc/watershed-paris/privkey.pem');
+    host.sudo(`openssl genpkey -algorithm ed25519 -out ${key}`);
+    expect(() => host.fireTimers()).to.throw();
+    expect(await run('sudo watershed node install-service ./paris --yes', 1)).to.contain(
+      `${key} is not the key`,
+    );
+    expect(read('/etc/watershed-paris/privkey.pem')).to.equal(copy);
+    const { problems } = await statusOf('./paris');
+    expect(problems.map(({ message }) => message).join())
+      .to.contain('cannot get renewals')
+      .and.contain(key);
+    host.sudo(`cat /etc/watershed-paris/privkey.pem > ${key}`);
+  });
+
+  it('refuses a second service for a copy of the node', async () => {
+    host.sudo('mkdir twin && cp paris/key.pem paris/node.yaml twin');
+    const output = await run('sudo watershed node install-service ./twin --yes', 1);
+    expect(output).to.contain('watershed-paris already runs this node');
+  });
+
   it('is backed up by root, which leaves no files in its folder', async () => {
     await run('sudo WATERSHED_PASSPHRASE=a-long-passphrase watershed node backup ./paris /srv/paris.backup');
     expect(host.sudo('find ./paris/ ! -user watershed-paris')).to.equal('');

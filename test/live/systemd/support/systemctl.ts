@@ -2,7 +2,7 @@
  * A stand-in for `systemctl`. It runs a unit's own commands as the unit's user, with its environment, but has no sandbox,
  * restarts nothing and fires no timer. STAND_IN_STATE names the folder for its marks, process ids and logs.
  */
-import { execFileSync, spawn } from 'node:child_process';
+import { execFileSync, spawn, spawnSync } from 'node:child_process';
 import { existsSync, openSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -67,8 +67,15 @@ function start(unit: string): void {
 }
 
 async function stop(unit: string): Promise<void> {
-  if (pidOf(unit) !== 0) process.kill(pidOf(unit), 'SIGTERM');
+  const pid = pidOf(unit);
+  if (pid !== 0) process.kill(pid, 'SIGTERM');
   while (pidOf(unit) !== 0) await sleep(50);
+  // As with KillMode=mixed, the node's helper processes end before the unit has stopped.
+  while (
+    pid !== 0 &&
+    spawnSync('pkill', ['-KILL', '--pgroup', `${pid}`, '--runstates', 'R,S,D']).status === 0
+  )
+    await sleep(50);
   rmSync(stateOf(unit, 'pid'), { force: true });
 }
 
