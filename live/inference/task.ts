@@ -140,6 +140,8 @@ export type Output =
       readonly finishReason: FinishReason;
       /** The number of prompt tokens that came from the prompt cache. */
       readonly cachedTokens?: number;
+      /** Why the model's output failed after its reasoning had been streamed, and before any text. */
+      readonly fault?: string;
       readonly toolCalls?: readonly ToolCall[];
     });
 

@@ -16,10 +16,10 @@ import {
   malformed,
   parseObject,
   repeatedToken,
-  unparsableOutput,
   UpstreamError,
 } from './errors.ts';
 import type { GenerateTask } from './openai-dialect.ts';
+import { checkToolCalls } from './tool-mistakes.ts';
 
 export interface TokenCounts {
   readonly promptTokens: number;
@@ -107,13 +107,11 @@ export class CompletionStream {
     this.flush();
   }
 
-  /** Throws if the response has ended before the answer, or with a malformed tool call. */
+  /** Throws if the response has ended before the answer, or with a faulty tool call. */
   checkEnd(): void {
     if (this.finishReason === undefined)
       throw new UpstreamError("the upstream server's stream ended without a finish reason");
-    // An agent would report the error to the model, and pay for the same call again without end.
-    const isWellFormed = this.calls.every((call) => call.name !== '' && parseObject(call.arguments || '{}'));
-    if (!isWellFormed && this.finishReason !== 'length') throw unparsableOutput();
+    if (this.finishReason !== 'length') checkToolCalls(this.task, this.toolCalls);
   }
 
   /** Passes on the output that has been read. */

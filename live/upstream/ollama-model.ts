@@ -49,6 +49,8 @@ export class OllamaModel {
   private loadedTokens: number | undefined;
   private expiresMs = 0;
   private loading: Promise<void> | undefined;
+  /** Counts the times that `loading` was set. */
+  private loads = 0;
   /** True if the model was not loaded when the node started, so that it has no prompts from before. */
   private startedEmpty: boolean | undefined;
 
@@ -87,7 +89,9 @@ export class OllamaModel {
     this.shown = await inspectOllama(this.connection, this.config, signal);
     if (this.loading !== undefined) return;
     const wasLoaded = Date.now() < this.expiresMs - EXPIRY_MARGIN_MS;
+    const { loads } = this;
     const loaded = await this.listLoaded(signal);
+    if (this.loads !== loads) return;
     // A server that has restarted may have a larger context of its own now, which must not be lowered.
     if ((wasLoaded && loaded.length === 0) || before !== this.shown['modified_at']) this.isChosen = false;
     const own = this.findIn(loaded);
@@ -97,10 +101,9 @@ export class OllamaModel {
 
   /** Loads the model, and chooses its context if that has not been done. */
   warm(): Promise<void> {
-    this.loading ??= (this.isChosen ? this.load(this.askedTokens) : this.choose())
-      .then(() => undefined)
-      .finally(() => (this.loading = undefined));
-    return this.loading;
+    return (
+      this.loading ?? this.startLoading(() => (this.isChosen ? this.load(this.askedTokens) : this.choose()))
+    );
   }
 
   /**
@@ -109,12 +112,28 @@ export class OllamaModel {
    */
   async clearCache(isFirst: boolean): Promise<void> {
     if ((isFirst && this.startedEmpty === true) || this.isCloud) return;
+    while (this.loading !== undefined) await this.loading;
+    await this.startLoading(async () => {
+      await this.unload();
+      await this.load(this.askedTokens);
+    });
+  }
+
+  /** Meanwhile, `inspect` does not take the model's absence for a restart of the server. */
+  private startLoading(work: () => Promise<unknown>): Promise<void> {
+    this.loads++;
+    this.loading = work()
+      .then(() => undefined)
+      .finally(() => (this.loading = undefined));
+    return this.loading;
+  }
+
+  private async unload(): Promise<void> {
     await this.post('generate', { model: this.config.upstreamModel, keep_alive: 0 });
     // Ollama answers before it has unloaded the model, and a request in between would keep it loaded.
     const untilMs = performance.now() + MAX_UNLOAD_MS;
     let own = await this.find();
     while (own !== undefined && performance.now() < untilMs) {
-      this.expiresMs = 0;
       await sleep(UNLOAD_POLL_MS);
       own = await this.find();
     }
@@ -122,7 +141,6 @@ export class OllamaModel {
       throw new UpstreamBusy(
         'another program is using the model, so its cache cannot be emptied; retry later',
       );
-    await this.warm();
   }
 
   private get isCloud(): boolean {

@@ -153,6 +153,8 @@ export class ApiCalls {
     // Neither API has a finish reason for a cancelled answer, which must not look complete.
     if (output.kind === 'text' && output.finishReason === 'cancelled')
       return errorOfOutcome({ ...ending, code: CANCELLED }, hasStreamed);
+    if (output.kind === 'text' && typeof output.fault === 'string')
+      return new ApiError(400, 'invalid_model_output', output.fault);
     if (!response.headersSent) setSource(live, response, answer);
     return { output, answer };
   }

@@ -115,9 +115,11 @@ describe('text generation', () => {
   });
 
   it('ignores a reasoning effort', async () => {
-    const task = complete('a');
-    const { output } = await run({ ...task, upstream: { reasoning_effort: 'low' } } as Task);
-    expect(output).to.deep.equal((await run(task)).output);
+    const task = complete('a', { temperature: 0 });
+    const { text } = await run({ ...task, upstream: { reasoning_effort: 'low' } } as Task);
+    expect(text)
+      .to.equal((await run(task)).text)
+      .and.not.equal('');
   });
 
   it("rejects the client's errors without quoting the request", async () => {

@@ -7,7 +7,10 @@ import { until } from '../support/pilot.ts';
 import { FakeOllama, lines } from './fake-ollama.ts';
 import { answer, delta, events, reply, ScriptedServer, usage, type Script } from './scripted-server.ts';
 
-const TOOLS = [{ type: 'function', function: { name: 'f' } }];
+const TOOLS = [
+  { type: 'function', function: { name: 'f' } },
+  { type: 'function', function: { name: 'g', parameters: { required: ['path'] } } },
+];
 const IMAGE = [{ type: 'image_url', image_url: { url: 'data:image/png;base64,AAAA' } }];
 const LLAMA_PROPS = {
   default_generation_settings: { n_ctx: 2_048 },
@@ -155,6 +158,38 @@ describe('an upstream', () => {
       ollama.answer = (response, request) =>
         (request.body.options.num_predict === 1 ? counted : lines(zero, zero))(response, request);
       expect(await run()).to.include({ promptTokens: 83, generatedTokens: 2 });
+    });
+
+    it('names the cause after whitespace or reasoning, which is billed only if it was streamed', async () => {
+      const failure = { error: 'error parsing tool call' };
+      const streamed = { onText: () => undefined };
+      ollama.answer = lines({ message: { content: '\n\n' } }, failure);
+      expect(await errorOf(run({}, streamed))).to.include({ code: 'invalid_model_output' });
+      ollama.answer = lines({ message: { thinking: 'hm' } }, failure);
+      expect(await errorOf(run())).to.include({ code: 'invalid_model_output' });
+      expect((await run({}, streamed)).output)
+        .to.have.property('fault')
+        .that.includes('cannot be parsed');
+    });
+
+    it('passes on one wrong call of a tool, but not a second', async () => {
+      await serve({});
+      const call = (name: string) => ({ id: 'c', type: 'function', function: { name, arguments: '{}' } });
+      const callAfter = (previous: string, name: string) => {
+        server.script = reply(200, events(delta({ tool_calls: [call(name)] }, 'tool_calls'), usage(5, 3)));
+        const messages = [
+          { role: 'assistant', content: '', toolCalls: [call(previous)] },
+          { role: 'tool', content: 'result' },
+        ];
+        return run(
+          {},
+          { task: { kind: 'chat', messages, sampling: {}, upstream: { tools: TOOLS } } as never },
+        );
+      };
+      for (const name of ['f', 'g', 'typo'])
+        expect((await callAfter('f', name)).output).to.include({ finishReason: 'tool_calls' });
+      for (const name of ['g', 'typo'])
+        expect((await errorOf(callAfter(name, name))).message).to.include('keeps calling a tool');
     });
 
     it('is not confused with a server that crashes', async () => {

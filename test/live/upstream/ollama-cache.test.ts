@@ -74,6 +74,15 @@ describe("R6.1-7: Ollama's prompt cache", () => {
       expect((await send(undefined, task)).cached).not.to.include(SECRET);
   });
 
+  it('is emptied with one load, also while probes run', async () => {
+    await send('ann', COMPLETION);
+    const probes = setInterval(() => void upstream.probe(), 1);
+    for (const caller of ['bob', 'ann', 'bob']) await send(caller, COMPLETION);
+    clearInterval(probes);
+    await upstream.probe();
+    expect(ollama.loads).to.deep.equal([4_096, ...Array(4).fill(32_768)]);
+  });
+
   it('sends a completion, and a chat with a seed, unchanged', async () => {
     for (const caller of ['ann', 'bob']) {
       expect((await send(caller, COMPLETION)).text).to.equal(COMPLETION.prompt);

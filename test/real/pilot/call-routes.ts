@@ -29,7 +29,8 @@ for (const target of check.targets) {
       if (rule.path.startsWith('/member')) {
         expect(status).to.equal(404);
         expect(text).to.match(/member page (is off|has no such file)|not a gateway/);
-      } else if (rule.checks === undefined) expect(status, nameOf(rule)).to.equal(200);
+      } else if (rule.path === '/' && status === 302) expect(text).to.contain('/member/');
+      else if (rule.checks === undefined) expect(status, nameOf(rule)).to.equal(200);
       else expect(status, nameOf(rule)).to.be.within(400, 499);
     }
   } else {

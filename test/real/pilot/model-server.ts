@@ -16,6 +16,8 @@ export async function startOllama(machines: Machines): Promise<void> {
     `FROM ${join(ROOT, 'test/tiny-models/tiny-gguf/model.gguf')}`,
     'TEMPLATE "{{ range .Messages }}{{ .Content }}{{ end }}"',
     'PARAMETER num_thread 1',
+    // This model would go on until its context is full.
+    'PARAMETER num_predict 200',
   ];
   writeFileSync(machines.path('Host A', 'Modelfile'), `${modelfile.join('\n')}\n`);
   await eventually('Ollama', () => machines.run('Host A', 'ollama create smollm2:135m', variables));

@@ -211,6 +211,13 @@ describe("a gateway with Anthropic's client", function () {
     expect(upstream.requests).to.have.length(sent);
   });
 
+  it('names faulty output that follows streamed reasoning', async () => {
+    const call = delta({ tool_calls: [{ function: { name: 'f', arguments: '{' } }] }, 'tool_calls');
+    upstream.script = reply(200, events(delta({ reasoning_content: 'hm' }), call, usage(11, 3)));
+    const error = await errorOf(client.messages.stream(QUESTION).finalMessage());
+    expect(error.message).to.include('cannot be parsed');
+  });
+
   it('words an overflow as Claude Code expects, and forbids a retry', async () => {
     const message = 'request (5000 tokens) exceeds the available context size (4096 tokens)';
     upstream.script = reply(400, { error: { code: 400, message } });
