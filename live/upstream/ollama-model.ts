@@ -85,7 +85,7 @@ export class OllamaModel {
 
   /** Reads the model's description and state. Rejects with UpstreamError if no prompt may be sent. */
   async inspect(signal?: AbortSignal): Promise<void> {
-    const before = this.shown['modified_at'];
+    const before = this.revision;
     this.shown = await inspectOllama(this.connection, this.config, signal);
     if (this.loading !== undefined) return;
     const wasLoaded = Date.now() < this.expiresMs - EXPIRY_MARGIN_MS;
@@ -93,7 +93,7 @@ export class OllamaModel {
     const loaded = await this.listLoaded(signal);
     if (this.loads !== loads) return;
     // A server that has restarted may have a larger context of its own now, which must not be lowered.
-    if ((wasLoaded && loaded.length === 0) || before !== this.shown['modified_at']) this.isChosen = false;
+    if ((wasLoaded && loaded.length === 0) || before !== this.revision) this.isChosen = false;
     const own = this.findIn(loaded);
     if (this.isChosen && this.askedTokens === undefined && own?.isNamed)
       this.loadedTokens = own.contextTokens;
@@ -143,6 +143,11 @@ export class OllamaModel {
       );
   }
 
+  /** Changes with the model's files and, in recent releases, with the context that the server is configured for. */
+  private get revision(): string {
+    return [this.shown['modified_at'], this.shown['serving_context_length']].join();
+  }
+
   private get isCloud(): boolean {
     return Boolean(this.shown['remote_host']);
   }
@@ -170,7 +175,7 @@ export class OllamaModel {
 
   private async chooseContext(before: Loaded | undefined): Promise<void> {
     const { model, url, upstreamModel, slots = 1 } = this.config;
-    const source = JSON.stringify([url, upstreamModel, this.shown['modified_at'], slots]);
+    const source = JSON.stringify([url, upstreamModel, this.revision, slots]);
     const chosen = await this.choices.get(model, source);
     // Only the node has restarted, and the model is still loaded as it chose.
     if (chosen !== undefined && chosen === before?.contextTokens) return void (await this.load(chosen));

@@ -91,6 +91,8 @@ export class Upstream implements Backend {
       .then((problem) => {
         this.probing = undefined;
         this.isWarm = problem === null;
+        // The server may come back with other settings.
+        if (problem !== null) this.ollamaModel.isChosen = false;
         this.health.noteProbe(problem);
       }));
   }

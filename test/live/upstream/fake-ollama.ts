@@ -38,6 +38,9 @@ export const TEMPLATES = {
 export class FakeOllama {
   server!: ScriptedServer;
   serverContext = 4_096;
+  /** Recent releases report a configured context. */
+  statedContext: number | undefined;
+  keepAliveMs = 300_000;
   modelContext = 131_072;
   /** 0 on a machine without a GPU. */
   gpuBytes = 0;
@@ -82,7 +85,7 @@ export class FakeOllama {
       size,
       size_vram: Math.min(size, this.gpuBytes),
       context_length: this.loaded.context,
-      expires_at: new Date(Date.now() + 300_000).toISOString(),
+      expires_at: new Date(Date.now() + this.keepAliveMs).toISOString(),
     };
     return JSON.stringify({ models: [model] });
   }
@@ -94,6 +97,7 @@ export class FakeOllama {
         capabilities,
         details: DETAILS,
         system,
+        serving_context_length: this.statedContext,
         modelfile: '# FROM m:latest\n\nFROM /models/blobs/sha256-0123\n',
         model_info: { ...this.info, 'llama.context_length': modelContext },
       });

@@ -119,6 +119,24 @@ describe("Ollama's context", () => {
     expect(upstream.abilities.contextTokens).to.equal(65_536);
   });
 
+  for (const sign of ['was down', 'reports it'])
+    it(`follows an idle server that has a larger one and ${sign}`, async () => {
+      const { onProbe } = ollama.server;
+      await startNode();
+      // Ollama unloads an idle model when it expires.
+      ollama.keepAliveMs = 0;
+      await upstream.probe();
+      ollama.restart();
+      await upstream.probe();
+      ollama.serverContext = 65_536;
+      if (sign === 'reports it') ollama.statedContext = 65_536;
+      else ollama.server.onProbe = (response) => response.writeHead(502).end();
+      await upstream.probe();
+      ollama.server.onProbe = onProbe;
+      await upstream.probe();
+      expect(upstream.abilities.contextTokens).to.equal(65_536);
+    });
+
   it('is stated to the member and to the operator when it is too small', async () => {
     ollama.gpuBytes = WEIGHT_BYTES / 2;
     await startNode();
