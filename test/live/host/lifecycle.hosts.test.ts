@@ -109,7 +109,7 @@ describe('nodes that run from their own folders', function () {
     lyon.process!.kill('SIGHUP');
     await logs(lyon, 'node.yaml is invalid');
     expect(await status(lyon)).to.deep.include({ code: 2, state: 'ready', areas: ['settings'] });
-    writeFileSync(settingsOf(lyon), `${text.replace('slots: 8', 'slots: 2')}drainTimeout: 60s\n`);
+    writeFileSync(settingsOf(lyon), `${text.replace('# slots: 8', 'slots: 2')}drainTimeout: 60s\n`);
     lyon.process!.kill('SIGHUP');
     await logs(lyon, '"keys":["compute"]');
   });
