@@ -37,9 +37,9 @@ function isAnthropicClient(request: Request): boolean {
   return request.get('anthropic-version') !== undefined || apiOf(request) === ANTHROPIC;
 }
 
-/** `/v1/models` is also a route of Watershed's own. Its callers sign, or send no credentials to an anonymous port. */
+/** `/v1/models` is also a route of Watershed's own. Its callers sign, or send no credentials. */
 function isOwnClient(request: Request): boolean {
   const authorization = request.get('Authorization');
   if (isSigned(authorization) || request.get(PROTOCOL_HEADER) !== undefined) return true;
-  return userPortOf(request)!.isAnonymous && authorization === undefined && !isAnthropicClient(request);
+  return authorization === undefined && !isAnthropicClient(request);
 }
