@@ -3,7 +3,7 @@ import { type Load } from '../schema/manifest.ts';
 import { PAID } from '../schema/priority.ts';
 import type { Job } from './jobs.ts';
 import type { Node } from './node.ts';
-import { poolsOf } from './slot-pools.ts';
+import { LOCAL, poolOf, poolsOf } from './slot-pools.ts';
 
 /** Checks the job queue, and the load that a heartbeat reports. */
 export function assertLoad(node: Node, load: Load): void {
@@ -17,8 +17,8 @@ export function assertLoad(node: Node, load: Load): void {
   const { queueLimit, installedModels } = config;
   const pools = poolsOf(node, compute);
   const running = jobs.filter(({ isStarted }) => isStarted).length;
-  // An upstream's slots can shrink while its jobs run.
-  const isWithinSlots = config.upstreams !== undefined || running <= config.slots;
+  // Only an upstream's slots can shrink while its jobs run.
+  const isWithinSlots = poolOf(node, compute, LOCAL).running <= config.slots;
   check?.('counts-true', compute.running === running && isWithinSlots, 'running jobs are miscounted');
   const room = Math.max(0, ...pools.map((pool) => pool.slots + queueLimit - pool.jobs.length));
   const isAccurate =

@@ -22,7 +22,7 @@ import { countRunning } from './load.ts';
 import type { Step } from './node.ts';
 import { hasPods } from './pod-context.ts';
 import { shouldYieldSlot } from './queue-limits.ts';
-import { poolOf } from './slot-pools.ts';
+import { isSamePool, poolOf } from './slot-pools.ts';
 
 export const TOO_SLOW = { code: OVERLOADED, detail: because('queue-too-slow'), reason: REJECTED_NOT_SOONER };
 
@@ -38,14 +38,14 @@ export function startJobs(step: Step, compute: Compute): void {
 
   let waiting = jobs.filter(({ isStarted }) => !isStarted);
   while (waiting.length > 0) {
-    const pool = poolOf(node, compute, waiting[0].want.model);
-    const rivals = pool.jobs === jobs ? waiting : waiting.filter((one) => pool.jobs.includes(one));
+    const [first] = waiting;
+    const pool = poolOf(node, compute, first.want.model);
+    const isRival = (one: Job): boolean => isSamePool(node, one.want.model, first.want.model);
     if (pool.running >= pool.slots) {
-      if (rivals.length === waiting.length) return;
-      waiting = waiting.filter((one) => !rivals.includes(one));
+      waiting = waiting.filter((one) => !isRival(one));
       continue;
     }
-    const job = chooseNextJob(pool.jobs, rivals, pool.slots);
+    const job = chooseNextJob(pool.jobs, waiting.filter(isRival), pool.slots);
     const { model } = job.want;
     const version = findVersion(node, model, now);
     if (refuseIfUnfit(step, compute, job, version)) jobs.splice(jobs.indexOf(job), 1);

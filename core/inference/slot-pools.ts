@@ -16,18 +16,22 @@ export interface SlotPool {
   readonly running: number;
 }
 
+export function isSamePool({ config }: Node, model: string, other: string): boolean {
+  return upstreamOf(config, model) === upstreamOf(config, other);
+}
+
 /** Returns the pool in which a job for this model runs. */
-export function poolOf({ config }: Node, compute: Compute, model: string): SlotPool {
+export function poolOf(node: Node, compute: Compute, model: string): SlotPool {
+  const { config } = node;
   if (config.upstreams === undefined)
     return { slots: config.slots, jobs: compute.jobs, running: compute.running };
-  const upstream = upstreamOf(config, model);
-  const jobs = compute.jobs.filter(({ want }) => upstreamOf(config, want.model) === upstream);
+  const jobs = compute.jobs.filter(({ want }) => isSamePool(node, want.model, model));
   const slots = compute.upstreamSlots.find((one) => one.model === model)?.slots ?? config.slots;
   return { slots, jobs, running: jobs.filter(({ isStarted }) => isStarted).length };
 }
 
 /** No model has this name, so it selects the pool of the local models. */
-const LOCAL = '';
+export const LOCAL = '';
 
 /** Returns the node's pools. A node that only forwards to upstream servers has no local pool. */
 export function poolsOf(node: Node, compute: Compute): SlotPool[] {

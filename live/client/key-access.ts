@@ -1,8 +1,6 @@
 /** What an API key gives an application: a gateway's address and the models that the key may use there. */
 import { fieldsOf, parseJson } from '../base/json-shape.ts';
-import type { ModelCapability } from '../node/listed-route.ts';
-
-const CAPABILITIES: readonly ModelCapability[] = ['chat', 'embeddings', 'tools', 'reasoning', 'images'];
+import { MODEL_CAPABILITIES, type ModelCapability } from '../node/listed-route.ts';
 
 export interface OfferedModel {
   readonly name: string;
@@ -33,7 +31,7 @@ export function readKeyAccess(url: string, response: Uint8Array): KeyAccess {
         name: id,
         contextTokens: Number.isSafeInteger(context) ? Number(context) : null,
         capabilities: Array.isArray(capabilities)
-          ? CAPABILITIES.filter((known) => capabilities.includes(known))
+          ? MODEL_CAPABILITIES.filter((known) => capabilities.includes(known))
           : null,
       },
     ];

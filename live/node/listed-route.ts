@@ -1,4 +1,5 @@
-export type ModelCapability = 'chat' | 'embeddings' | 'tools' | 'reasoning' | 'images';
+export const MODEL_CAPABILITIES = ['chat', 'embeddings', 'tools', 'reasoning', 'images'] as const;
+export type ModelCapability = (typeof MODEL_CAPABILITIES)[number];
 
 /** The regions and trust level of an API key, which replace those of an ordinary member. */
 export interface RouteTerms {

@@ -1,16 +1,13 @@
 /** What a node's models can do, as it tells the gateways, and what a model can do on whichever node serves a request. */
 import { z } from 'zod';
 import type { LiveNode } from '../node/live-node.ts';
-import type { ListedRoute, ModelCapability } from '../node/listed-route.ts';
+import { MODEL_CAPABILITIES, type ListedRoute, type ModelCapability } from '../node/listed-route.ts';
 import { amountSchema, textSchema } from './neighbours.ts';
 
 export const modelAbilitiesSchema = z.object({
   model: textSchema,
   contextTokens: amountSchema.optional(),
-  capabilities: z
-    .array(z.enum(['chat', 'embeddings', 'tools', 'reasoning', 'images']))
-    .max(5)
-    .optional(),
+  capabilities: z.array(z.enum(MODEL_CAPABILITIES)).max(MODEL_CAPABILITIES.length).optional(),
 });
 export type ModelAbilities = z.output<typeof modelAbilitiesSchema>;
 

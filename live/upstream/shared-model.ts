@@ -1,4 +1,5 @@
 /** The state that a node's entries have in common, because several of them may lead to one model. */
+import { AGENT_CONTEXT_TOKENS } from './abilities.ts';
 import { CacheSalts } from './cache-salts.ts';
 import { isLoopback, type UpstreamConfig } from './config.ts';
 import type { Connection } from './connection.ts';
@@ -43,8 +44,9 @@ export class SharedModel {
   onOllama(connection: Connection): OllamaModel {
     const { entries } = this;
     const { context: _own, ...entry } = entries.find(({ type }) => type === 'chat') ?? entries[0]!;
-    const context = Math.max(...entries.map((one) => one.context ?? Infinity));
-    const config = { ...entry, server: 'ollama' as const, ...(context < Infinity && { context }) };
+    const context = Math.max(...entries.map((one) => one.context ?? AGENT_CONTEXT_TOKENS));
+    const isStated = entries.some((one) => one.context === context);
+    const config = { ...entry, server: 'ollama' as const, ...(isStated && { context }) };
     return (this.ollamaModel ??= new OllamaModel(connection, config, this.caches.choices));
   }
 }

@@ -87,6 +87,17 @@ describe("Ollama's context", () => {
     expect(ollama.loads).to.deep.equal([2_048, ollama.modelContext]);
   });
 
+  it('is the one that an entry states, although another entry for the model states none', async () => {
+    const { url } = ollama.server;
+    const entries = readUpstreams([
+      { model: 'm', url },
+      { model: 'n', upstreamModel: 'm', url, context: 65_536 },
+    ]);
+    upstream = new Upstream(entries[1], {}, shareModels(entries)[1]);
+    await upstream.probe();
+    expect(upstream.abilities.contextTokens).to.equal(65_536);
+  });
+
   it('causes no load after a job that was stopped before its first token', async () => {
     await startNode();
     const controller = new AbortController();
