@@ -48,15 +48,20 @@ describe('pod data in a live cluster', function () {
   this.timeout(90_000);
   const PHOTO = Buffer.alloc(1_500_000, 'a photo');
   let town: ModelCluster;
+  let onDownload: ((host: string) => void) | undefined;
 
   before(async () => {
     const hostNamed = (name: string) => pilotNode(`france/${name}`, 'eu/fr', ['gateway', 'pod-host']);
     const podStorage = { availableBytes: 1e6, maxPodBytes: 1e6, encryption: true };
-    town = await ModelCluster.open([
+    const specs = [
       pilotNode('france/front', 'eu/fr', ['gateway', 'index']),
       ...['paris', 'lyon'].map(hostNamed),
       { ...hostNamed('small'), attestedTrust: 3, podStorage },
-    ]);
+    ];
+    town = await ModelCluster.open(specs, [], (name, listener) => (request, response) => {
+      if (request.url === `/v1/contents/${hashBytes(PHOTO)}`) onDownload?.(name.split('/')[1]!);
+      listener(request, response);
+    });
   });
 
   after(() => town?.close());
@@ -86,21 +91,22 @@ describe('pod data in a live cluster', function () {
 
   it('R6.1-9: is repaired after a read finds damage, and the reader gets the right bytes', async () => {
     await write(3, false);
-    const pod = annAt('front').podId(3);
-    const paths = ['paris', 'lyon'].map((name) =>
-      join(town.node(name).live.folder, chunkPathOf(pod, hashBytes(PHOTO))),
-    );
+    const chunk = chunkPathOf(annAt('front').podId(3), hashBytes(PHOTO));
+    const pathAt = (name: string): string => join(town.node(name).live.folder, chunk);
     const areIntact = (): boolean =>
-      paths.every((path) => existsSync(path) && readFileSync(path).equals(PHOTO));
-    expect(await until(areIntact, 30_000)).to.equal(true);
-    const servedBytes = (): number => town.node('paris').live.transport.carrier.servedBytes;
-    const before = servedBytes();
-    await readAt('front', 3);
-    const [server, path] = servedBytes() > before ? ['paris', paths[0]!] : ['lyon', paths[1]!];
-    writeFileSync(path, 'X', { flag: 'r+' });
+      ['paris', 'lyon'].map(pathAt).every((path) => existsSync(path) && readFileSync(path).equals(PHOTO));
+    await until(areIntact, 30_000);
+    // The gateway chooses a host by round trips that it keeps measuring, so an earlier read does not predict its choice.
+    let server = '';
+    onDownload = (host) => {
+      onDownload = undefined;
+      server = host;
+      writeFileSync(pathAt(host), 'X', { flag: 'r+' });
+    };
     expect(await readAt('front', 3), 'through another gateway').to.equal(hashBytes(PHOTO));
+    expect(server).to.be.oneOf(['paris', 'lyon']);
     await until(areIntact, 20_000);
-    rmSync(path);
+    rmSync(pathAt(server));
     expect(await readAt(server, 3), 'at the host itself').to.equal(hashBytes(PHOTO));
     await until(areIntact, 20_000);
   });
