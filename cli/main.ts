@@ -7,6 +7,7 @@ import { VERSION } from '../core/node/version.ts';
 import { addAnalysisCommands } from './analysis/commands.ts';
 import { addBillingCommands } from './billing/commands.ts';
 import { addClusterCommands } from './cluster/commands.ts';
+import { requireServiceAccess } from './node/service-access.ts';
 import { useSavedGateways } from './connection/saved-gateway.ts';
 import { addExperimentCommands } from './experiments/commands.ts';
 import { addFederationCommands } from './federation/commands.ts';
@@ -45,6 +46,7 @@ export function createProgram(): CliCommand {
   addGovernanceCommands(root.commandsGroup('Governance:'));
   addBillingCommands(root.commandsGroup('Billing:'));
   acceptScenarioNames(root);
+  requireServiceAccess(root);
   useSavedGateways(root);
   runFollowUps(root);
   addExtensionOption(root);

@@ -72,8 +72,6 @@ export async function statusOf(folder: string): Promise<NodeStatus> {
   const fail = failInto(problems);
   const denied = findDeniedFiles(folder);
   if (denied !== null) {
-    if (process.geteuid?.() !== 0 && findService(folder)?.isInstalled)
-      throw new KeyError(`${folder} belongs to a service; run this command with sudo`);
     const { message, remedy } = describeDeniedFiles(folder, denied);
     // This command cannot go on without the node's key and contents.
     const isNeeded = (path: string): boolean =>
