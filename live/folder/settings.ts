@@ -27,6 +27,11 @@ export class SettingsError extends Error {
 
 /** Throws SettingsError. */
 export function readSettings(folder: string): NodeSettings {
+  return parseSettings(readSettingsText(folder), folder);
+}
+
+/** Throws SettingsError. */
+export function readSettingsText(folder: string): string {
   const path = join(folder, SETTINGS_FILE);
   if (!existsSync(path))
     throw new SettingsError(
@@ -34,7 +39,7 @@ export function readSettings(folder: string): NodeSettings {
     );
   const read = readText(path);
   if ('problem' in read) throw errorOf([read.problem]);
-  return parseSettings(read.text, folder);
+  return read.text;
 }
 
 /** Throws SettingsError. Relative paths in the text are relative to `folder`. */

@@ -10,6 +10,7 @@
 import { closeSync, existsSync, openSync, readdirSync, readFileSync, readSync, statSync } from 'node:fs';
 import { join, relative } from 'node:path';
 import { VERSION } from '../../core/node/version.ts';
+import { readText } from '../../formats/read-text.ts';
 import { KEY_FILE, readIdentity } from '../base/identity.ts';
 import { readKeys } from '../devices/key-files.ts';
 import { findLosses } from '../devices/folder-inspection.ts';
@@ -19,6 +20,8 @@ import { withStablePages } from '../devices/usage-database.ts';
 import { AdminError, callAdmin, streamAdmin } from '../folder/admin-socket.ts';
 import { pathIn, readSettings, SETTINGS_FILE, SettingsError } from '../folder/settings.ts';
 import { packReplayTable, REPLAY_FILE } from '../http/access/replay-guard.ts';
+import { findService } from '../systemd/installation.ts';
+import { withoutChanges } from '../systemd/named-files.ts';
 import { BackupError, DATA, encrypt, messageOf, NAME, PIECE_BYTES, SUMMARY } from './backup-format.ts';
 import type { BackupSummary } from './backup-format.ts';
 import { ByteReader } from './backup-input.ts';
@@ -189,6 +192,8 @@ export class Backup {
   }
 
   private *fileAt(name: string): Generator<Buffer> {
+    const settings = name === SETTINGS_FILE ? settingsWithoutService(this.folder) : null;
+    if (settings !== null) return yield* this.fileOf(name, settings);
     const handle = openIfThere(join(this.folder, name));
     try {
       yield* this.fileOf(name, handle);
@@ -258,6 +263,17 @@ function leadsToCertificate(folder: string, name: string): boolean {
     if (error instanceof SettingsError) return false;
     throw error;
   }
+}
+
+/**
+ * Returns a service's node.yaml with the paths of the originals, because a restored node lacks the service's copies.
+ * Returns null if the file is backed up as it is.
+ */
+function settingsWithoutService(folder: string): Buffer | null {
+  const service = findService(folder);
+  if (service === null) return null;
+  const read = readText(join(folder, SETTINGS_FILE));
+  return 'text' in read ? Buffer.from(withoutChanges(read.text, service.changes)) : null;
 }
 
 function openIfThere(path: string): number | null {

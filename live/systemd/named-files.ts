@@ -1,10 +1,10 @@
 /** The files that node.yaml names: where the service finds each one, and the rewriting of their paths. */
-import { existsSync, lstatSync, readFileSync, readlinkSync, statSync } from 'node:fs';
+import { existsSync, lstatSync, readlinkSync, statSync } from 'node:fs';
 import { dirname, join, relative, resolve, sep } from 'node:path';
 import { isScalar, isSeq, parseDocument, type Document } from 'yaml';
 import { writeDurably } from '../base/durable-file.ts';
 import { BUILT_IN, PUBLISHED, REMOTE } from '../folder/settings-schema.ts';
-import { SETTINGS_FILE, type NodeSettings } from '../folder/settings.ts';
+import { readSettingsText, SETTINGS_FILE, type NodeSettings } from '../folder/settings.ts';
 import { isHubSource } from '../models/hub-settings.ts';
 import { openLocalModel } from '../models/local-model.ts';
 import { canRead, isInside } from './reach.ts';
@@ -97,30 +97,37 @@ function ancestorsOf(path: string): string[] {
 }
 
 export function applyChanges(folder: string, changes: readonly PathChange[]): void {
-  replacePaths(
-    folder,
-    changes.map(({ key, before, after }) => ({ key, from: before, to: after })),
-  );
+  const edits = changes.map(({ key, before, after }) => ({ key, from: before, to: after }));
+  rewriteSettings(folder, (text) => replacePaths(text, edits));
 }
 
-/** A path that was edited since the installation stays as it is. */
 export function revertChanges(folder: string, changes: readonly PathChange[]): void {
-  const upstreams = readDocument(folder).get('upstreams');
+  rewriteSettings(folder, (text) => withoutChanges(text, changes));
+}
+
+/** Returns the text of node.yaml with its original paths. A path that was edited since the installation stays as it is. */
+export function withoutChanges(text: string, changes: readonly PathChange[]): string {
+  const upstreams = parse(text).get('upstreams');
   const indices = isSeq(upstreams) ? [...upstreams.items.keys()] : [];
   // The upstreams may have been reordered.
   const keysOf = (key: Key): Key[] => (key[0] === 'upstreams' ? indices.map((i) => key.with(1, i)) : [key]);
-  replacePaths(
-    folder,
+  return replacePaths(
+    text,
     changes.flatMap(({ key, before, after }) =>
       keysOf(key).map((one) => ({ key: one, from: after, to: before })),
     ),
   );
 }
 
-/** Edits the text in place, so that comments and layout stay. */
-function replacePaths(folder: string, edits: readonly { key: Key; from: string; to: string }[]): void {
+function rewriteSettings(folder: string, rewrite: (text: string) => string): void {
   const file = join(folder, SETTINGS_FILE);
-  const original = readFileSync(file, 'utf8');
+  const original = readSettingsText(folder);
+  const text = rewrite(original);
+  if (text !== original) writeDurably(file, text, statSync(file).mode & 0o777);
+}
+
+/** Edits the text in place, so that comments and layout stay. */
+function replacePaths(original: string, edits: readonly { key: Key; from: string; to: string }[]): string {
   let text = original;
   for (const { key, from, to } of edits) {
     const scalar = parse(text).getIn(key, true);
@@ -129,11 +136,11 @@ function replacePaths(folder: string, edits: readonly { key: Key; from: string; 
     const isPlain = /^[\w.]*\/[\w./-]*$/.test(to);
     text = text.slice(0, start) + (isPlain ? to : JSON.stringify(to)) + text.slice(end);
   }
-  if (text !== original) writeDurably(file, text, statSync(file).mode & 0o777);
+  return text;
 }
 
 function readDocument(folder: string): Document {
-  return parse(readFileSync(join(folder, SETTINGS_FILE), 'utf8'));
+  return parse(readSettingsText(folder));
 }
 
 /** Like the node, it reads a no-break space as a space. */

@@ -136,6 +136,14 @@ describe('a pilot that becomes a service @root', function () {
     expect(listTraces()).to.equal('');
   });
 
+  it('reads a node.yaml that an editor saved as UTF-16', async () => {
+    const file = host.path(`${HOME}/paris/node.yaml`);
+    writeFileSync(file, `\ufeff${settings}`, 'utf16le');
+    const output = await run('sudo watershed node install-service ./paris', 1);
+    writeFileSync(file, settings);
+    expect(output).to.contain('Create the user watershed-paris');
+  });
+
   it('keeps its API keys and its model on another file system, under its own user', async () => {
     await run('sudo watershed node install-service ./paris --yes');
     expect(await pilot.ended).to.equal(0);
@@ -147,7 +155,19 @@ describe('a pilot that becomes a service @root', function () {
     expect(read('/etc/watershed-paris/environment')).to.equal('HTTPS_PROXY="http://a\\"b\\$c@127.0.0.1:9"\n');
     expect(host.enabledUnits).to.deep.equal(['watershed-paris.certificate.timer', 'watershed-paris.service']);
     await run('cat /etc/watershed-paris/privkey.pem || cat /etc/watershed-paris/environment', 1);
-    expect(await run('watershed node status ./paris', 64)).to.contain('run this command with sudo');
+  });
+
+  it('asks for sudo in each command that names its folder', async () => {
+    for (const command of [
+      'node status ./paris',
+      'node start ./paris',
+      'node backup ./paris ./paris.backup',
+      'cluster sign --folder=./paris --key ./ann',
+      'model list --node ./paris',
+    ])
+      expect(await run(`watershed ${command}`, 64), command).to.equal(
+        './paris belongs to the service watershed-paris; run this command with sudo',
+      );
   });
 
   it('has units that systemd accepts and rates as hardened', function () {
@@ -198,6 +218,13 @@ describe('a pilot that becomes a service @root', function () {
   it('is backed up by root, which leaves no files in its folder', async () => {
     await run('sudo WATERSHED_PASSPHRASE=a-long-passphrase watershed node backup ./paris /srv/paris.backup');
     expect(host.sudo('find ./paris/ ! -user watershed-paris')).to.equal('');
+  });
+
+  it("is restored with the original paths, because another host lacks the service's copies", async () => {
+    await run(
+      'sudo WATERSHED_PASSPHRASE=a-long-passphrase watershed node restore /srv/paris.backup ./restored',
+    );
+    expect(read(`${HOME}/restored/node.yaml`)).to.equal(settings);
   });
 
   it('becomes the same pilot again', async () => {
