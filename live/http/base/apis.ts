@@ -35,7 +35,9 @@ export const ANTHROPIC: Api = {
   bodyOf: (error) => {
     const { code, reason = '' } = error;
     const status = ANTHROPIC.statusOf(error);
-    const type = ANTHROPIC_TYPES[status] ?? (status >= 500 ? 'api_error' : 'invalid_request_error');
+    // A broken stream has the status of a timeout, but it is none.
+    const known = code === 'unknown_outcome' ? undefined : ANTHROPIC_TYPES[status];
+    const type = known ?? (status >= 500 ? 'api_error' : 'invalid_request_error');
     const message = code === 'context_length_exceeded' ? describeOverflow(error) : error.message;
     return { type: 'error', error: { type, message, code, ...reasonField(reason) } };
   },

@@ -189,7 +189,9 @@ describe("a gateway with Anthropic's client", function () {
       breakOff = () => response.destroy();
     };
     const stream = client.messages.stream(QUESTION).on('text', () => breakOff());
-    expect((await errorOf(stream.finalMessage())).message).to.include('broke before the answer was complete');
+    const { message, error } = await errorOf(stream.finalMessage());
+    expect(message).to.include('broke before the answer was complete');
+    expect(error).to.nested.include({ 'error.type': 'api_error' });
     upstream.script = answer('ok');
     await waitUntilServed(url, model);
   });
