@@ -140,7 +140,7 @@ export type Output =
       readonly finishReason: FinishReason;
       /** The number of prompt tokens that came from the prompt cache. */
       readonly cachedTokens?: number;
-      /** Why the model's output failed after its reasoning had been streamed, and before any text. */
+      /** Why the model's output failed. The client gets it as an error, after the part that has been streamed. */
       readonly fault?: string;
       readonly toolCalls?: readonly ToolCall[];
     });

@@ -87,10 +87,12 @@ export class CompletionStream {
   }
 
   get toolCalls(): ToolCall[] {
+    // A call that was cut off before its arguments must not look complete.
+    const noArguments = this.finishReason === 'length' ? '' : '{}';
     return this.calls.map((call) => ({
       id: call.id || `call_${randomUUID().slice(-12)}`,
       type: 'function',
-      function: { name: call.name, arguments: call.arguments },
+      function: { name: call.name, arguments: call.arguments || noArguments },
     }));
   }
 
@@ -111,7 +113,7 @@ export class CompletionStream {
   checkEnd(): void {
     if (this.finishReason === undefined)
       throw new UpstreamError("the upstream server's stream ended without a finish reason");
-    if (this.finishReason !== 'length') checkToolCalls(this.task, this.toolCalls);
+    checkToolCalls(this.task, this.toolCalls, this.finishReason === 'length');
   }
 
   /** Passes on the output that has been read. */

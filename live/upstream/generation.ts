@@ -111,13 +111,14 @@ async function request(
     if (error instanceof ContextFull && stream.hasDelivered) return unfinished('length');
     if (error instanceof FaultyOutput) {
       stream.flush();
-      // An agent would take an answer without text for the end of its task, so it gets an error.
       const hasText = stream.text.trim() !== '';
-      const hasSentReasoning = stream.hasDelivered && stream.details.reasoning !== undefined;
-      if (!hasText && !hasSentReasoning) throw new InvalidRequest('invalid_model_output', error.message);
+      // An agent would take cut text for the end of its task, or repeat the request, so it gets an error.
+      const isUsable = hasText && task.upstream.tools === undefined;
+      const hasSent = stream.hasDelivered && (hasText || stream.details.reasoning !== undefined);
+      if (!isUsable && !hasSent) throw new InvalidRequest('invalid_model_output', error.message);
       if (target.ollama && sentLimit !== 1) stream.counts ??= await countPrompt(target, task, job);
       const cut = unfinished('length');
-      return { ...cut, output: { ...cut.output, ...(!hasText && { fault: error.message }) } };
+      return { ...cut, output: { ...cut.output, ...(!isUsable && { fault: error.message }) } };
     }
     const simpler = stream.deltas === 0 ? simplify(task, error) : null;
     if (simpler === null) throw error;

@@ -1,32 +1,70 @@
 /** Recognises the tool calls with which an agent would loop: it reports each mistake to the model, and pays for the next. */
+import { isDeepStrictEqual } from 'node:util';
 import type { ToolCall } from '../inference/task.ts';
 import { isObject, objectsIn } from './config.ts';
 import { FaultyOutput, parseObject, unparsableOutput } from './errors.ts';
 import type { GenerateTask } from './openai-dialect.ts';
 
-/** Throws FaultyOutput. A model often corrects a wrong name or a missing argument, so only the second in a row counts. */
-export function checkToolCalls(task: GenerateTask, calls: readonly ToolCall[]): void {
-  if (calls.some((call) => call.function.name === '' || argumentsOf(call) === undefined))
+/** A model often corrects a mistake, so this many answers in a row may have one. */
+const ALLOWED_MISTAKES = 2;
+const REPEATED_MISTAKE =
+  'three times in a row, the model called a tool that does not exist, or gave it wrong arguments; ask again, or use another model';
+const REPEATED_CUT =
+  'the model wrote a third unusable tool call in a row, which the token limit cut off; raise the limit, or ask for smaller steps';
+
+type Fields = Record<string, unknown>;
+
+/** Throws FaultyOutput. `isCut` is true if the token limit ended the answer, whose last call may then be incomplete. */
+export function checkToolCalls(task: GenerateTask, calls: readonly ToolCall[], isCut: boolean): void {
+  if (!isCut && calls.some((call) => call.function.name === '' || argumentsOf(call) === undefined))
     throw unparsableOutput();
-  if (task.kind !== 'chat' || task.upstream.tools === undefined || task.messages.at(-1)?.role !== 'tool')
-    return;
-  const previous = task.messages.findLast(({ role }) => role === 'assistant')?.toolCalls ?? [];
-  const wrongNames = previous.filter((call) => isWrong(task, call)).map((call) => call.function.name);
-  if (calls.some((call) => wrongNames.includes(call.function.name) && isWrong(task, call)))
-    throw new FaultyOutput(
-      'the model keeps calling a tool that does not exist, or without its required arguments; ask again, or use another model',
-    );
+  if (task.kind !== 'chat' || task.upstream.tools === undefined) return;
+  const mistyped = calls.filter((call) => hasWrongType(task, call));
+  // Some agents convert an argument's type, so a wrong type counts only if the model repeats the same call.
+  const isMistake = (call: ToolCall): boolean =>
+    cannotRun(task, call) || mistyped.some((other) => isSameCall(call, other));
+  if (!calls.some(isMistake)) return;
+  const earlier = task.messages.filter(({ role }) => role === 'assistant').slice(-ALLOWED_MISTAKES);
+  if (earlier.length === ALLOWED_MISTAKES && earlier.every(({ toolCalls }) => toolCalls?.some(isMistake)))
+    throw new FaultyOutput(isCut ? REPEATED_CUT : REPEATED_MISTAKE);
 }
 
-function isWrong(task: GenerateTask, call: ToolCall): boolean {
-  const functions = objectsIn(objectsIn(task.upstream.tools).map((tool) => tool['function']));
-  const tool = functions.find(({ name }) => name === call.function.name);
-  if (tool === undefined) return true;
-  const required = isObject(tool['parameters']) && tool['parameters']['required'];
-  const given = argumentsOf(call) ?? {};
+/** Returns true if the tool does not exist, or its arguments are incomplete. */
+function cannotRun(task: GenerateTask, call: ToolCall): boolean {
+  const schema = schemaOf(task, call);
+  const given = argumentsOf(call);
+  if (schema === undefined || given === undefined) return true;
+  const { required } = schema;
   return Array.isArray(required) && required.some((name: string) => !Object.hasOwn(given, name));
 }
 
-function argumentsOf(call: ToolCall): Record<string, unknown> | undefined {
+/** Compares only the arguments themselves with their `type`, because a client's whole schema can be slow to evaluate. */
+function hasWrongType(task: GenerateTask, call: ToolCall): boolean {
+  const properties = schemaOf(task, call)?.['properties'];
+  if (!isObject(properties)) return false;
+  return Object.entries(argumentsOf(call) ?? {}).some(([name, value]) => {
+    const type = isObject(properties[name]) ? properties[name]['type'] : undefined;
+    return type !== undefined && ![type].flat().some((one) => jsonTypesOf(value).includes(one));
+  });
+}
+
+function jsonTypesOf(value: unknown): unknown[] {
+  if (value === null) return ['null'];
+  if (Array.isArray(value)) return ['array'];
+  return Number.isInteger(value) ? ['integer', 'number'] : [typeof value];
+}
+
+function isSameCall(one: ToolCall, other: ToolCall): boolean {
+  return one.function.name === other.function.name && isDeepStrictEqual(argumentsOf(one), argumentsOf(other));
+}
+
+/** Returns the schema of the called tool's arguments, or undefined if the request has no such tool. */
+function schemaOf(task: GenerateTask, call: ToolCall): Fields | undefined {
+  const functions = objectsIn(objectsIn(task.upstream.tools).map((tool) => tool['function']));
+  const tool = functions.find(({ name }) => name === call.function.name);
+  return tool && (isObject(tool['parameters']) ? tool['parameters'] : {});
+}
+
+function argumentsOf(call: ToolCall): Fields | undefined {
   return parseObject(call.function.arguments || '{}');
 }

@@ -100,7 +100,10 @@ export class ResponsesFormat implements TextFormat {
     const { code, message, param } = error;
     // The documented event is flat, but OpenAI's clients raise an exception only for a nested `error`.
     this.emit('error', { code, message, param, ...OPENAI.bodyOf(error) });
-    this.emit('response.failed', { response: this.describe('failed', { error: { code, message } }) });
+    // Codex repeats a failed response five times, unless its code is one of OpenAI's own for a refusal.
+    const isRefusal = error.status === 400 && code !== 'context_length_exceeded';
+    const failure = { code: isRefusal ? 'invalid_prompt' : code, message };
+    this.emit('response.failed', { response: this.describe('failed', { error: failure }) });
     return this.takeEvents();
   }
 

@@ -9,7 +9,16 @@ import { answer, delta, events, reply, ScriptedServer, usage, type Script } from
 
 const TOOLS = [
   { type: 'function', function: { name: 'f' } },
-  { type: 'function', function: { name: 'g', parameters: { required: ['path'] } } },
+  {
+    type: 'function',
+    function: {
+      name: 'g',
+      parameters: {
+        required: ['path'],
+        properties: { path: { type: 'string' }, lines: { type: ['integer', 'null'] } },
+      },
+    },
+  },
 ];
 const IMAGE = [{ type: 'image_url', image_url: { url: 'data:image/png;base64,AAAA' } }];
 const LLAMA_PROPS = {
@@ -172,24 +181,68 @@ describe('an upstream', () => {
         .that.includes('cannot be parsed');
     });
 
-    it('passes on one wrong call of a tool, but not a second', async () => {
-      await serve({});
-      const call = (name: string) => ({ id: 'c', type: 'function', function: { name, arguments: '{}' } });
-      const callAfter = (previous: string, name: string) => {
-        server.script = reply(200, events(delta({ tool_calls: [call(name)] }, 'tool_calls'), usage(5, 3)));
-        const messages = [
-          { role: 'assistant', content: '', toolCalls: [call(previous)] },
+    it('names the cause after text too if the request has tools, because an agent takes cut text for a result', async () => {
+      ollama.answer = lines({ message: { content: 'I will run it.' } }, { error: 'error parsing tool call' });
+      expect(await errorOf(run({ tools: TOOLS }))).to.include({ code: 'invalid_model_output' });
+      const { output, generatedTokens } = await run({ tools: TOOLS }, { onText: () => undefined });
+      expect(output).to.have.property('fault').that.includes('cannot be parsed');
+      expect(generatedTokens).to.be.above(0);
+    });
+
+    describe('by a wrong tool call', () => {
+      /** The last call is the model's new answer, and the others are the earlier rounds. */
+      const callInTurn = (written: string[], finishReason = 'tool_calls') => {
+        const calls = written.map((one) => {
+          const [name, given = '{}'] = one.split(' ');
+          return { id: 'c', type: 'function', function: { name, arguments: given } };
+        });
+        server.script = reply(200, events(delta({ tool_calls: [calls.pop()] }, finishReason), usage(5, 3)));
+        const messages = calls.flatMap((call) => [
+          { role: 'assistant', content: '', toolCalls: [call] },
           { role: 'tool', content: 'result' },
-        ];
-        return run(
-          {},
-          { task: { kind: 'chat', messages, sampling: {}, upstream: { tools: TOOLS } } as never },
-        );
+          { role: 'user', content: 'a reminder that the agent adds' },
+        ]);
+        const task = { kind: 'chat', messages, sampling: {}, upstream: { tools: TOOLS } };
+        return run({}, { task: task as never });
       };
-      for (const name of ['f', 'g', 'typo'])
-        expect((await callAfter('f', name)).output).to.include({ finishReason: 'tool_calls' });
-      for (const name of ['g', 'typo'])
-        expect((await errorOf(callAfter(name, name))).message).to.include('keeps calling a tool');
+      const thrice = (call: string) => [call, call, call];
+      beforeEach(() => serve({}));
+
+      for (const [title, calls] of Object.entries({
+        'an unknown tool': thrice('typo'),
+        'changing mistakes': ['typo', 'g', 'other'],
+        'calls that opencode has renamed': ['invalid', 'invalid', 'g {"path":1}'],
+        'a required argument that is null': thrice('g {"path":null}'),
+        'the same argument of the wrong type': thrice('g {"path":"a","lines":"5"}'),
+      }))
+        it(`stops the third in a row: ${title}`, async () => {
+          expect((await errorOf(callInTurn(calls))).message).to.include('three times in a row');
+        });
+
+      it('stops the third in a row that the token limit cuts off, and names the limit', async () => {
+        const cut = 'f {"pa';
+        expect((await callInTurn([cut, cut], 'length')).output).to.include({ finishReason: 'length' });
+        expect((await errorOf(callInTurn(thrice(cut), 'length'))).message).to.include('token limit');
+      });
+
+      it('gives a call without arguments an empty object, which clients can parse', async () => {
+        expect((await callInTurn(['f '])).output).to.nested.include({
+          'toolCalls[0].function.arguments': '{}',
+        });
+      });
+
+      for (const [title, calls] of Object.entries({
+        'a second mistake': ['f', 'typo', 'typo'],
+        'a corrected call': ['g', 'g', 'g {"path":"a"}'],
+        'a mistake after a correction': ['typo', 'typo', 'f', 'typo'],
+        'a repeated valid call': thrice('g {"path":"a","lines":null}'),
+        'different calls whose types an agent may convert': [1, 2, 3].map(
+          (n) => `g {"path":"a","lines":"${n}"}`,
+        ),
+      }))
+        it(`passes on ${title}`, async () => {
+          expect((await callInTurn(calls)).output).to.include({ finishReason: 'tool_calls' });
+        });
     });
 
     it('is not confused with a server that crashes', async () => {

@@ -273,6 +273,22 @@ describe('a gateway with default regions and an upstream in another region', fun
       .once('response.output_text.delta', () => fail());
     expect((await errorOf(stream.finalResponse())).message).to.contain('The stream broke');
   });
+
+  it('ends a stream after a malformed tool call with a code that Codex does not retry', async () => {
+    const malformed = { ...CALL, function: { name: 'rain', arguments: '{' } };
+    let finish: () => void;
+    upstream.script = (response) => {
+      response.write(events(delta({ content: 'I will look.' })));
+      finish = () => response.end(events(delta({ tool_calls: [malformed] }, 'tool_calls'), usage(11, 3)));
+    };
+    const response = await create({ tools: [functionOf('rain')], stream: true }).asResponse();
+    finish!();
+    const [error, failed] = [...(await response.text()).matchAll(/^data: (.*)/gm)]
+      .slice(-2)
+      .map(([, data]) => JSON.parse(data));
+    expect(error).to.include({ type: 'error', code: 'invalid_model_output' });
+    expect(failed.response.error).to.deep.equal({ code: 'invalid_prompt', message: error.message });
+  });
 });
 
 describe('the cache of recent items', () => {
