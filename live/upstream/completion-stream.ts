@@ -19,7 +19,7 @@ import {
   UpstreamError,
 } from './errors.ts';
 import type { GenerateTask } from './openai-dialect.ts';
-import { checkToolCalls } from './tool-mistakes.ts';
+import { checkEmptyAnswer, checkToolCalls } from './tool-mistakes.ts';
 
 export interface TokenCounts {
   readonly promptTokens: number;
@@ -114,6 +114,8 @@ export class CompletionStream {
     if (this.finishReason === undefined)
       throw new UpstreamError("the upstream server's stream ended without a finish reason");
     checkToolCalls(this.task, this.toolCalls, this.finishReason === 'length');
+    if (this.finishReason === 'stop' && this.calls.length === 0 && this.text.trim() === '')
+      checkEmptyAnswer(this.task, this.generatedTokens - this.deltas);
   }
 
   /** Passes on the output that has been read. */

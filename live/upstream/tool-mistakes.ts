@@ -7,6 +7,8 @@ import type { GenerateTask } from './openai-dialect.ts';
 
 /** A model often corrects a mistake, so this many answers in a row may have one. */
 const ALLOWED_MISTAKES = 2;
+/** The tags around an empty answer, such as those of empty reasoning, take fewer tokens than a call. */
+const MAX_MARKUP_TOKENS = 8;
 const REPEATED_MISTAKE =
   'three times in a row, the model called a tool that does not exist, or gave it wrong arguments; ask again, or use another model';
 const REPEATED_CUT =
@@ -27,6 +29,21 @@ export function checkToolCalls(task: GenerateTask, calls: readonly ToolCall[], i
   const earlier = task.messages.filter(({ role }) => role === 'assistant').slice(-ALLOWED_MISTAKES);
   if (earlier.length === ALLOWED_MISTAKES && earlier.every(({ toolCalls }) => toolCalls?.some(isMistake)))
     throw new FaultyOutput(isCut ? REPEATED_CUT : REPEATED_MISTAKE);
+}
+
+/**
+ * Throws FaultyOutput for an answer without text or calls, which an agent would take for success. Ollama returns one
+ * after it has dropped a call that it cannot match to a tool. After a tool's result, a model may have nothing to add.
+ *
+ * @param hiddenTokens the tokens that the server generated but did not send
+ */
+export function checkEmptyAnswer(task: GenerateTask, hiddenTokens: number): void {
+  if (task.kind !== 'chat' || task.upstream.tools === undefined || task.sampling.stop?.length) return;
+  const followsCall = task.messages.findLast(({ role }) => role === 'assistant')?.toolCalls?.length;
+  if (!followsCall || hiddenTokens > MAX_MARKUP_TOKENS)
+    throw new FaultyOutput(
+      'the model wrote neither an answer nor a tool call that its server accepts; ask again, or use another model',
+    );
 }
 
 /** Returns true if the tool does not exist, or its arguments are incomplete. */

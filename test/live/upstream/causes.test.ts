@@ -189,6 +189,28 @@ describe('an upstream', () => {
       expect(generatedTokens).to.be.above(0);
     });
 
+    it('does not take a tool call that Ollama has dropped for an empty answer', async () => {
+      const end = (tokens: number) =>
+        (ollama.answer = lines({
+          done: true,
+          done_reason: 'stop',
+          prompt_eval_count: 9,
+          eval_count: tokens,
+        }));
+      const toolCalls = [{ id: 'c', type: 'function', function: { name: 'f', arguments: '{}' } }];
+      const messages = [
+        { role: 'assistant', content: '', toolCalls },
+        { role: 'tool', content: 'result' },
+      ];
+      const task = { kind: 'chat', messages, sampling: {}, upstream: { tools: TOOLS } } as never;
+      end(4);
+      expect(await errorOf(run({ tools: TOOLS }))).to.include({ code: 'invalid_model_output' });
+      expect((await run()).output, 'without tools').to.include({ text: '', finishReason: 'stop' });
+      expect((await run({}, { task })).output, 'after a result').to.include({ finishReason: 'stop' });
+      end(20);
+      expect(await errorOf(run({}, { task }))).to.include({ code: 'invalid_model_output' });
+    });
+
     describe('by a wrong tool call', () => {
       /** The last call is the model's new answer, and the others are the earlier rounds. */
       const callInTurn = (written: string[], finishReason = 'tool_calls') => {
