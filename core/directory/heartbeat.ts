@@ -1,7 +1,7 @@
 import type { Now } from '../kernel/time.ts';
 import { isLoadCurrent, loadOf } from '../inference/load.ts';
-import { versionOf } from '../membership/announcing.ts';
-import { indexNodesOf } from '../membership/members.ts';
+import { announceTo, isRepetitionDue, versionOf } from '../membership/announcing.ts';
+import { announcementTargets, indexNodesOf } from '../membership/members.ts';
 import type { Node, Step } from './node.ts';
 import { BEAT, beatBody, type Beat } from '../schema/kinds.ts';
 import { sendDueTestimony } from './trust-reports.ts';
@@ -13,8 +13,22 @@ export function onHeartbeatAlarm(step: Step): void {
   const { node, now } = step;
   if (now.monoUs < node.presence.nextBeatUs) return;
   beat(step);
+  repeatRenewal(step);
   sendDueTestimony(step);
   node.presence.nextBeatUs = now.monoUs + node.config.parameters.heartbeatUs;
+}
+
+/**
+ * Announces renewed attestations every `exchangeUs`. A renewal keeps the manifest's version, so an index node that has
+ * missed it cannot tell from a heartbeat, and would lower this node's trust when the earlier attestations end.
+ */
+function repeatRenewal(step: Step): void {
+  const { node } = step;
+  if (!isRepetitionDue(node)) return;
+  const isRenewed = node.config.attestations.some(({ signature }) =>
+    node.given.attestations.every((atBoot) => atBoot.signature !== signature),
+  );
+  if (isRenewed) for (const index of announcementTargets(node, indexNodesOf(node))) announceTo(step, index);
 }
 
 function beat({ node, now, out }: Step): void {

@@ -29,6 +29,7 @@ import { hashAudit, hashVouch } from '../trust/standing-hashes.ts';
 import { indexNodesOf, isIndexNode, announcementTargets } from '../membership/members.ts';
 import { otherIndexNodes } from './registry.ts';
 import { attestationsInForce, trustCeilingOf } from '../trust/ruled-levels.ts';
+import { isRepetitionDue } from '../membership/announcing.ts';
 import { because } from '../wording/reason.ts';
 
 /** Carries vouches and audits (testimony) to the index nodes, and the resulting trust levels back (R8.1-3). */
@@ -66,9 +67,7 @@ export function sendDueTestimony(step: Step): void {
   let due = 0;
   for (const { fromWallUs } of vouches) if (fromWallUs <= now.wallUs) due++;
   for (const { fromWallUs } of audits) if (fromWallUs <= now.wallUs) due++;
-  const { exchangeUs, heartbeatUs } = node.config.parameters;
-  const isResendDue = node.presence.beats % Math.ceil(exchangeUs / heartbeatUs) === 0;
-  if (due === node.presence.vouched && !isResendDue) return;
+  if (due === node.presence.vouched && !isRepetitionDue(node)) return;
   node.presence.vouched = due;
   for (const index of announcementTargets(node, indexNodesOf(node))) sendOwnTestimony(step, index);
 }

@@ -9,7 +9,6 @@ import { validMask } from '../trust/attestation.ts';
 import type { Application } from './affiliation-bodies.ts';
 
 /** Validates the node's own attestations, and schedules its first heartbeat after a random delay. */
-
 export function startHeartbeats(node: Node, now: Now): void {
   node.presence.valid = validMask(node, node.config.manifest, node.config.attestations);
   const periodUs = node.config.parameters.heartbeatUs;
@@ -25,6 +24,12 @@ export function announceTo(step: Step, index: Peer): void {
     attestations: attestations as Announcement['attestations'],
   };
   send(step, MANIFEST, index, body);
+}
+
+/** Returns true at one heartbeat per `exchangeUs`, when a node repeats the documents that index nodes do not acknowledge. */
+export function isRepetitionDue({ config, presence }: Node): boolean {
+  const { exchangeUs, heartbeatUs } = config.parameters;
+  return presence.beats % Math.ceil(exchangeUs / heartbeatUs) === 0;
 }
 
 export function ownApplication(node: Node): Application {

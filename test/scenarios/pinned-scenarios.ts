@@ -42,7 +42,7 @@ export const PINNED: Readonly<Record<string, { digest: string; verdict: string }
   'rolling-restart.yaml': { digest: '1dbe4323c41f229a', verdict: 'pass' },
   'seat-recalled.yaml': { digest: '68b1adb5bbb2cbf9', verdict: 'pass' },
   'serving.yaml': { digest: '5e0f957dc474389c', verdict: 'pass' },
-  'signed-boards.yaml': { digest: '60df130d4605dadb', verdict: 'pass' },
+  'signed-boards.yaml': { digest: 'b22d3fe2a9c24368', verdict: 'pass' },
   'slow-bridge.yaml': { digest: '2355a003b5143096', verdict: 'pass' },
   'small-world.yaml': { digest: '242b0760da836324', verdict: 'pass' },
   'streaming.yaml': { digest: 'b842d779f858f205', verdict: 'pass' },

@@ -190,6 +190,21 @@ describe('documents that an owner supplies at run time', () => {
     );
   });
 
+  it('R4-4: the index learns of a renewal whose announcement was lost', () => {
+    const specs = FEDERATION.slice(0, 2).map((spec) => ({ ...spec, peered: [], attestedTrust: 0 }));
+    const rig = new Rig(specs).start();
+    const subject = rig.peer('compute-1');
+    const renewal = attest(rig.cast, subject, rig.peer('operator 1 of france'));
+    const { directory } = rig.node('front').index!;
+    const listed = () => directory.at(directory.slotOf(subject)).attestations;
+    rig.drops = ({ kind }) => kind === kinds.MANIFEST;
+    supply(rig, 'compute-1', { attestations: [renewal] });
+    rig.drops = () => false;
+    expect(listed()).to.deep.equal([]);
+    rig.advance(11 * SECOND_US);
+    expect(listed()).to.deep.equal([renewal]);
+  });
+
   it('R8.2-3: a removed operator’s certificate counts only as far as it was recorded in office', () => {
     const rig = new Rig();
     const { genesis } = rig.node('front').given;
