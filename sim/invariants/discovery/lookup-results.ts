@@ -5,8 +5,8 @@ import type { Offered } from '../../../core/schema/border-bodies.ts';
 import { MAX_DRIFT_PPM } from '../../base/clocks.ts';
 import type { Machine } from '../../world/machine.ts';
 import type { World } from '../../world/world.ts';
-import { hadAdversary } from '../fault-model/history.ts';
-import { ALWAYS } from '../fault-model/limits.ts';
+import { hadAdversary, hadLinkFault } from '../fault-model/history.ts';
+import { ALWAYS, REPAIR_US } from '../fault-model/limits.ts';
 import { hasFixedTrust, hasOnlyAttestedTrust, surelyHasTrust, trustOf } from '../trust/attested-trust.ts';
 import { acceptsFrom, ownPeerOf, versionListed } from '../support/node-conditions.ts';
 import { InternalCheck, isCovered, type Handled, type Sent } from '../support/invariant.ts';
@@ -32,8 +32,8 @@ interface HeartbeatLog {
   readonly startCount: number;
   readonly membership: Machine['node']['membership'];
   readonly of: Map<number, Heartbeat>;
-  /** Nodes that announced themselves directly. Entries relayed by another index node may lack attestations. */
-  readonly announced: Set<number>;
+  /** The signatures of the attestations that each node announced directly. Relayed entries may lack attestations. */
+  readonly announced: Map<number, readonly string[]>;
 }
 
 /** Checks the candidates that index nodes return for a lookup (R3-3, R3-4). */
@@ -63,7 +63,10 @@ export class LookupResultsCheck extends InternalCheck {
     const { of, announced } = this.heartbeatsOf(machine);
     const before = of.get(from);
     if (kind === kinds.MANIFEST) {
-      announced.add(from);
+      announced.set(
+        from,
+        body.attestations.map(({ signature }) => signature),
+      );
       if (before !== undefined) before.atUs = world.nowUs;
       return;
     }
@@ -174,7 +177,7 @@ export class LookupResultsCheck extends InternalCheck {
     const log = this.heartbeatsOf(machine);
     for (const candidate of candidates) {
       const received = log.of.get(candidate.peer);
-      const isKnown = isAttested(world, log, candidate.peer);
+      const isKnown = isAttested(world, machine, log, candidate.peer);
       const error =
         received === undefined ? null : errorOf(world, machine, asked, candidate, received, isKnown);
       if (error !== null)
@@ -211,7 +214,7 @@ export class LookupResultsCheck extends InternalCheck {
   private heartbeatsOf({ index, startCount, node: { membership } }: Machine): HeartbeatLog {
     let received = this.heartbeats[index];
     if (received?.startCount !== startCount || received.membership !== membership)
-      this.heartbeats[index] = received = { startCount, membership, of: new Map(), announced: new Set() };
+      this.heartbeats[index] = received = { startCount, membership, of: new Map(), announced: new Map() };
     return received;
   }
 
@@ -232,7 +235,7 @@ export class LookupResultsCheck extends InternalCheck {
     const log = this.heartbeatsOf(machine);
     for (const [peer, { load }] of log.of) {
       const { spec } = world.machines[peer];
-      if (!isAttested(world, log, peer)) continue;
+      if (!isAttested(world, machine, log, peer)) continue;
       const isOverlooked =
         !isFull &&
         couldServe(world, find, peer, load, bytes) &&
@@ -252,8 +255,16 @@ export class LookupResultsCheck extends InternalCheck {
 }
 
 /** Returns true if the index node has a peer's attestations, either directly or from honest index nodes. */
-function isAttested(world: World, { announced }: HeartbeatLog, peer: number): boolean {
-  return announced.has(peer) || !mayHaveWithheldAttestations(world, world.machines[peer].cluster);
+function isAttested(world: World, indexNode: Machine, { announced }: HeartbeatLog, peer: number): boolean {
+  const machine = world.machines[peer];
+  const received = announced.get(peer);
+  if (received === undefined && mayHaveWithheldAttestations(world, machine.cluster)) return false;
+  const { config, given } = machine.node;
+  const lacksRenewal = config.attestations.some(
+    ({ signature }) =>
+      !received?.includes(signature) && given.attestations.every((one) => one.signature !== signature),
+  );
+  return !lacksRenewal || !hadLinkFault(world, machine, indexNode, world.nowUs - REPAIR_US);
 }
 
 /** Describes what is wrong with a candidate, or returns null. */
