@@ -9,7 +9,7 @@ import type { Machine } from '../../world/machine.ts';
 import { WALL_EPOCH_US } from '../../base/clocks.ts';
 import type { World } from '../../world/world.ts';
 import { SECOND_US, CLOCKS_APART_US } from '../support/node-conditions.ts';
-import { lastFaultUs, hasLostData } from './history.ts';
+import { lastFaultUs } from './history.ts';
 import { REPAIR_US } from './limits.ts';
 import { hasDecided } from './votes.ts';
 
@@ -102,12 +102,8 @@ function isSoonAfterFault(world: World): boolean {
 /** Returns true from the expiry of a node's attestations, or a change of operators that voids them, until their renewal has spread. */
 export function mayLackAttestations(world: World, machine: Machine): boolean {
   if (world.boards === null) return false;
-  if (
-    maySpread(world, lapsedUs.get(machine)) ||
-    (hasLostData(machine, world.nowUs - SECOND_US) && isLapsing(world, machine))
-  )
-    return true;
-
+  // A lost disk, or a renewal that a fast clock has dated, can leave a node unattested between two ticks.
+  if (maySpread(world, lapsedUs.get(machine)) || isLapsing(world, machine)) return true;
   return maySpread(world, dependedUs.get(machine)) || lacksKnownAttestor(world, machine);
 }
 

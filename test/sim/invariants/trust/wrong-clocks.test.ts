@@ -49,6 +49,28 @@ describe('the checks of trust levels under a wrong clock', () => {
     expect(mayLackAttestations(world, other), 'the cluster settles no later').to.equal(false);
   });
 
+  it('accept a low level as soon as a node has a renewal that a fast clock has dated in the future', () => {
+    const simulation = start(
+      `operators: { count: 2, threshold: 1 }, governance: {
+        ballot: 2s, tracks: { membership: { timelock: 40s } },
+        proposals: [{ at: 12s, name: out, remove: 2, for: [1, 2] }] }`,
+      '{ at: 25s, for: 200s, clock: { nodes: france/index-1, offset: 20s } }',
+    );
+    const { world } = simulation;
+    const [, correct] = world.machines;
+    const level = (): number =>
+      effectiveTrust(
+        world.stepper.clockOf(correct),
+        correct.node.config.manifest,
+        correct.node.config.attestations,
+      );
+    while (level() !== EXPERIMENTAL) {
+      expect(world.nowUs, 'no renewal was dated in the future').to.be.below(60e6);
+      simulation.advance(1);
+    }
+    expect(hasFixedTrust(world, correct.peer)).to.equal(false);
+  });
+
   it('demand the attested level if a wrong clock stays within the period of the attestation', () => {
     const simulation = start(
       'operators: { count: 1 }',
