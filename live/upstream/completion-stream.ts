@@ -115,7 +115,11 @@ export class CompletionStream {
       throw new UpstreamError("the upstream server's stream ended without a finish reason");
     checkToolCalls(this.task, this.toolCalls, this.finishReason === 'length');
     if (this.finishReason === 'stop' && this.calls.length === 0 && this.text.trim() === '')
-      checkEmptyAnswer(this.task, this.generatedTokens - this.deltas);
+      checkEmptyAnswer(this.task, this.countDroppedTokens());
+  }
+
+  protected countDroppedTokens(): number {
+    return 0;
   }
 
   /** Passes on the output that has been read. */

@@ -5,6 +5,7 @@ import { isObject, objectsIn } from './config.ts';
 import { errorOf, malformed, parseObject, repeatedToken } from './errors.ts';
 import type { LoadOptions } from './ollama-model.ts';
 import { forcedTool, type GenerateTask } from './openai-dialect.ts';
+import { estimateTokens } from './token-estimates.ts';
 
 export function ollamaEmbeddingRequest(
   { inputs, dimensions, truncate }: EmbedTask,
@@ -111,6 +112,11 @@ export class OllamaStream extends CompletionStream {
   override checkEnd(): void {
     if (this.finishReason === undefined) throw repeatedToken();
     super.checkEnd();
+  }
+
+  /** A line usually has one token, but can have several. */
+  protected override countDroppedTokens(): number {
+    return this.generatedTokens - Math.max(this.deltas, estimateTokens(this.details.reasoning ?? ''));
   }
 
   protected override readLine(line: string): void {

@@ -1,9 +1,10 @@
 /** Recognises the tool calls with which an agent would loop: it reports each mistake to the model, and pays for the next. */
 import { isDeepStrictEqual } from 'node:util';
 import type { ToolCall } from '../inference/task.ts';
-import { isObject, objectsIn } from './config.ts';
+import { objectsIn } from './config.ts';
 import { FaultyOutput, parseObject, unparsableOutput } from './errors.ts';
 import type { GenerateTask } from './openai-dialect.ts';
+import { CONVERTIBLE, fitOf, UNFIT } from './schema-fit.ts';
 
 /** A model often corrects a mistake, so this many answers in a row may have one. */
 const ALLOWED_MISTAKES = 2;
@@ -14,17 +15,15 @@ const REPEATED_MISTAKE =
 const REPEATED_CUT =
   'the model wrote a third unusable tool call in a row, which the token limit cut off; raise the limit, or ask for smaller steps';
 
-type Fields = Record<string, unknown>;
-
 /** Throws FaultyOutput. `isCut` is true if the token limit ended the answer, whose last call may then be incomplete. */
 export function checkToolCalls(task: GenerateTask, calls: readonly ToolCall[], isCut: boolean): void {
   if (!isCut && calls.some((call) => call.function.name === '' || argumentsOf(call) === undefined))
     throw unparsableOutput();
   if (task.kind !== 'chat' || task.upstream.tools === undefined) return;
-  const mistyped = calls.filter((call) => hasWrongType(task, call));
-  // Some agents convert an argument's type, so a wrong type counts only if the model repeats the same call.
+  const mistyped = calls.filter((call) => fitOfCall(task, call) === CONVERTIBLE);
+  // The agent may have accepted a convertible type, so that counts only if the model repeats the same call.
   const isMistake = (call: ToolCall): boolean =>
-    cannotRun(task, call) || mistyped.some((other) => isSameCall(call, other));
+    fitOfCall(task, call) === UNFIT || mistyped.some((other) => isSameCall(call, other));
   if (!calls.some(isMistake)) return;
   const earlier = task.messages.filter(({ role }) => role === 'assistant').slice(-ALLOWED_MISTAKES);
   if (earlier.length === ALLOWED_MISTAKES && earlier.every(({ toolCalls }) => toolCalls?.some(isMistake)))
@@ -35,7 +34,7 @@ export function checkToolCalls(task: GenerateTask, calls: readonly ToolCall[], i
  * Throws FaultyOutput for an answer without text or calls, which an agent would take for success. Ollama returns one
  * after it has dropped a call that it cannot match to a tool. After a tool's result, a model may have nothing to add.
  *
- * @param hiddenTokens the tokens that the server generated but did not send
+ * @param hiddenTokens the tokens that the server generated but may have dropped
  */
 export function checkEmptyAnswer(task: GenerateTask, hiddenTokens: number): void {
   if (task.kind !== 'chat' || task.upstream.tools === undefined || task.sampling.stop?.length) return;
@@ -46,42 +45,17 @@ export function checkEmptyAnswer(task: GenerateTask, hiddenTokens: number): void
     );
 }
 
-/** Returns true if the tool does not exist, or its arguments are incomplete. */
-function cannotRun(task: GenerateTask, call: ToolCall): boolean {
-  const schema = schemaOf(task, call);
+function fitOfCall(task: GenerateTask, call: ToolCall): number {
+  const functions = objectsIn(objectsIn(task.upstream.tools).map((tool) => tool['function']));
+  const tool = functions.find(({ name }) => name === call.function.name);
   const given = argumentsOf(call);
-  if (schema === undefined || given === undefined) return true;
-  const { required } = schema;
-  return Array.isArray(required) && required.some((name: string) => !Object.hasOwn(given, name));
-}
-
-/** Compares only the arguments themselves with their `type`, because a client's whole schema can be slow to evaluate. */
-function hasWrongType(task: GenerateTask, call: ToolCall): boolean {
-  const properties = schemaOf(task, call)?.['properties'];
-  if (!isObject(properties)) return false;
-  return Object.entries(argumentsOf(call) ?? {}).some(([name, value]) => {
-    const type = isObject(properties[name]) ? properties[name]['type'] : undefined;
-    return type !== undefined && ![type].flat().some((one) => jsonTypesOf(value).includes(one));
-  });
-}
-
-function jsonTypesOf(value: unknown): unknown[] {
-  if (value === null) return ['null'];
-  if (Array.isArray(value)) return ['array'];
-  return Number.isInteger(value) ? ['integer', 'number'] : [typeof value];
+  return tool === undefined || given === undefined ? UNFIT : fitOf(given, tool['parameters']);
 }
 
 function isSameCall(one: ToolCall, other: ToolCall): boolean {
   return one.function.name === other.function.name && isDeepStrictEqual(argumentsOf(one), argumentsOf(other));
 }
 
-/** Returns the schema of the called tool's arguments, or undefined if the request has no such tool. */
-function schemaOf(task: GenerateTask, call: ToolCall): Fields | undefined {
-  const functions = objectsIn(objectsIn(task.upstream.tools).map((tool) => tool['function']));
-  const tool = functions.find(({ name }) => name === call.function.name);
-  return tool && (isObject(tool['parameters']) ? tool['parameters'] : {});
-}
-
-function argumentsOf(call: ToolCall): Fields | undefined {
+function argumentsOf(call: ToolCall): Record<string, unknown> | undefined {
   return parseObject(call.function.arguments || '{}');
 }

@@ -15,7 +15,12 @@ const TOOLS = [
       name: 'g',
       parameters: {
         required: ['path'],
-        properties: { path: { type: 'string' }, lines: { type: ['integer', 'null'] } },
+        properties: {
+          path: { type: 'string' },
+          lines: { type: ['integer', 'null'] },
+          mode: { enum: ['read'] },
+          edits: { type: 'array', items: { required: ['old'] } },
+        },
       },
     },
   },
@@ -190,8 +195,9 @@ describe('an upstream', () => {
     });
 
     it('does not take a tool call that Ollama has dropped for an empty answer', async () => {
-      const end = (tokens: number) =>
+      const end = (tokens: number, thinking = '') =>
         (ollama.answer = lines({
+          message: { thinking },
           done: true,
           done_reason: 'stop',
           prompt_eval_count: 9,
@@ -207,6 +213,8 @@ describe('an upstream', () => {
       expect(await errorOf(run({ tools: TOOLS }))).to.include({ code: 'invalid_model_output' });
       expect((await run()).output, 'without tools').to.include({ text: '', finishReason: 'stop' });
       expect((await run({}, { task })).output, 'after a result').to.include({ finishReason: 'stop' });
+      end(20, 'The tool has done all that the user asked for, so there is nothing left to say.');
+      expect((await run({}, { task })).output, 'after reasoning').to.include({ finishReason: 'stop' });
       end(20);
       expect(await errorOf(run({}, { task }))).to.include({ code: 'invalid_model_output' });
     });
@@ -234,6 +242,9 @@ describe('an upstream', () => {
         'an unknown tool': thrice('typo'),
         'changing mistakes': ['typo', 'g', 'other'],
         'calls that opencode has renamed': ['invalid', 'invalid', 'g {"path":1}'],
+        'changing lists in place of a string': [1, 2, 3].map((n) => `g {"path":[${n}]}`),
+        'a value that the schema does not list': thrice('g {"path":"a","mode":"all"}'),
+        'an incomplete item of a list': thrice('g {"path":"a","edits":[{}]}'),
         'a required argument that is null': thrice('g {"path":null}'),
         'the same argument of the wrong type': thrice('g {"path":"a","lines":"5"}'),
       }))
@@ -257,7 +268,7 @@ describe('an upstream', () => {
         'a second mistake': ['f', 'typo', 'typo'],
         'a corrected call': ['g', 'g', 'g {"path":"a"}'],
         'a mistake after a correction': ['typo', 'typo', 'f', 'typo'],
-        'a repeated valid call': thrice('g {"path":"a","lines":null}'),
+        'a repeated valid call': thrice('g {"path":"a","lines":null,"mode":"read","edits":[{"old":1}]}'),
         'different calls whose types an agent may convert': [1, 2, 3].map(
           (n) => `g {"path":"a","lines":"${n}"}`,
         ),
