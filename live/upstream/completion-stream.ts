@@ -113,9 +113,10 @@ export class CompletionStream {
   checkEnd(): void {
     if (this.finishReason === undefined)
       throw new UpstreamError("the upstream server's stream ended without a finish reason");
-    checkToolCalls(this.task, this.toolCalls, this.finishReason === 'length');
-    if (this.finishReason === 'stop' && this.calls.length === 0 && this.text.trim() === '')
-      checkEmptyAnswer(this.task, this.countDroppedTokens());
+    const isCut = this.finishReason === 'length';
+    checkToolCalls(this.task, this.toolCalls, isCut);
+    if (this.finishReason !== 'content_filter' && this.calls.length === 0 && this.text.trim() === '')
+      checkEmptyAnswer(this.task, this.countDroppedTokens(), isCut);
   }
 
   protected countDroppedTokens(): number {

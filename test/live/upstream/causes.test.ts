@@ -219,19 +219,40 @@ describe('an upstream', () => {
       expect(await errorOf(run({}, { task }))).to.include({ code: 'invalid_model_output' });
     });
 
+    it('names the token limit if Ollama has dropped a call that it cut off', async () => {
+      const end = (tokens: number) =>
+        (ollama.answer = lines({
+          done: true,
+          done_reason: 'length',
+          prompt_eval_count: 9,
+          eval_count: tokens,
+        }));
+      end(1);
+      expect((await run({ tools: TOOLS })).output).to.include({ finishReason: 'length' });
+      end(100);
+      expect((await errorOf(run({ tools: TOOLS }))).message).to.include('token limit');
+    });
+
     describe('by a wrong tool call', () => {
       /** The last call is the model's new answer, and the others are the earlier rounds. */
-      const callInTurn = (written: string[], finishReason = 'tool_calls') => {
+      const callInTurn = (
+        written: string[],
+        finishReason = 'tool_calls',
+        isUserAfter = (_round: number) => true,
+      ) => {
         const calls = written.map((one) => {
           const [name, given = '{}'] = one.split(' ');
           return { id: 'c', type: 'function', function: { name, arguments: given } };
         });
         server.script = reply(200, events(delta({ tool_calls: [calls.pop()] }, finishReason), usage(5, 3)));
-        const messages = calls.flatMap((call) => [
+        const rounds = calls.flatMap((call, round) => [
           { role: 'assistant', content: '', toolCalls: [call] },
           { role: 'tool', content: 'result' },
-          { role: 'user', content: 'a reminder that the agent adds' },
+          ...(isUserAfter(round)
+            ? [{ role: 'user', content: 'a question, or a reminder by the agent' }]
+            : []),
         ]);
+        const messages = [{ role: 'user', content: 'hi' }, ...rounds];
         const task = { kind: 'chat', messages, sampling: {}, upstream: { tools: TOOLS } };
         return run({}, { task: task as never });
       };
@@ -252,10 +273,18 @@ describe('an upstream', () => {
           expect((await errorOf(callInTurn(calls))).message).to.include('three times in a row');
         });
 
-      it('stops the third in a row that the token limit cuts off, and names the limit', async () => {
+      it('stops the second in a row that the token limit cuts off, and names the limit', async () => {
         const cut = 'f {"pa';
-        expect((await callInTurn([cut, cut], 'length')).output).to.include({ finishReason: 'length' });
-        expect((await errorOf(callInTurn(thrice(cut), 'length'))).message).to.include('token limit');
+        expect((await callInTurn([cut], 'length')).output).to.include({ finishReason: 'length' });
+        expect((await errorOf(callInTurn([cut, cut], 'length'))).message).to.include('token limit');
+      });
+
+      it('passes on one more after the user has asked again', async () => {
+        const isUserAfter = (round: number) => round === 1;
+        const again = await callInTurn(thrice('typo'), 'tool_calls', isUserAfter);
+        expect(again.output).to.include({ finishReason: 'tool_calls' });
+        const next = callInTurn([...thrice('typo'), 'typo'], 'tool_calls', isUserAfter);
+        expect(await errorOf(next)).to.include({ code: 'invalid_model_output' });
       });
 
       it('gives a call without arguments an empty object, which clients can parse', async () => {
