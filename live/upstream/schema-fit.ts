@@ -4,7 +4,7 @@
  */
 import { isObject } from './config.ts';
 
-export const FITS = 0;
+const FITS = 0;
 /** The value has another type, but some agents accept it, such as "5" for 5, or null for a missing argument. */
 export const CONVERTIBLE = 1;
 export const UNFIT = 2;
