@@ -6,7 +6,7 @@ import { MAX_DRIFT_PPM } from '../../base/clocks.ts';
 import type { Machine } from '../../world/machine.ts';
 import type { World } from '../../world/world.ts';
 import { hadAdversary, hadLinkFault } from '../fault-model/history.ts';
-import { ALWAYS, REPAIR_US } from '../fault-model/limits.ts';
+import { ALWAYS } from '../fault-model/limits.ts';
 import { hasFixedTrust, hasOnlyAttestedTrust, surelyHasTrust, trustOf } from '../trust/attested-trust.ts';
 import { acceptsFrom, ownPeerOf, versionListed } from '../support/node-conditions.ts';
 import { InternalCheck, isCovered, type Handled, type Sent } from '../support/invariant.ts';
@@ -258,13 +258,11 @@ export class LookupResultsCheck extends InternalCheck {
 function isAttested(world: World, indexNode: Machine, { announced }: HeartbeatLog, peer: number): boolean {
   const machine = world.machines[peer];
   const received = announced.get(peer);
-  if (received === undefined && mayHaveWithheldAttestations(world, machine.cluster)) return false;
-  const { config, given } = machine.node;
-  const lacksRenewal = config.attestations.some(
-    ({ signature }) =>
-      !received?.includes(signature) && given.attestations.every((one) => one.signature !== signature),
-  );
-  return !lacksRenewal || !hadLinkFault(world, machine, indexNode, world.nowUs - REPAIR_US);
+  if (received === undefined) return !mayHaveWithheldAttestations(world, machine.cluster);
+  const { attestations, parameters } = machine.node.config;
+  if (attestations.every(({ signature }) => received.includes(signature))) return true;
+  // A link fault can hold back a renewal. The node must deliver it soon after the fault has ended.
+  return !hadLinkFault(world, machine, indexNode, world.nowUs - 2 * parameters.exchangeUs);
 }
 
 /** Describes what is wrong with a candidate, or returns null. */
