@@ -119,6 +119,7 @@ export class CompletionStream {
       checkEmptyAnswer(this.task, this.countDroppedTokens(), isCut);
   }
 
+  /** Estimates the tokens that the server generated but did not send. Only Ollama drops a tool call silently. */
   protected countDroppedTokens(): number {
     return 0;
   }

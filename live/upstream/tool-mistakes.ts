@@ -37,11 +37,11 @@ export function checkToolCalls(task: GenerateTask, calls: readonly ToolCall[], i
  * Throws FaultyOutput for an answer without text or calls, which an agent would take for success. Ollama returns one
  * after it has dropped a call that is cut off or matches no tool. After a tool's result, a model may have nothing to add.
  *
- * @param hiddenTokens the tokens that the server generated but may have dropped
+ * @param droppedTokens the tokens that the server generated but did not send
  */
-export function checkEmptyAnswer(task: GenerateTask, hiddenTokens: number, isCut: boolean): void {
+export function checkEmptyAnswer(task: GenerateTask, droppedTokens: number, isCut: boolean): void {
   if (task.kind !== 'chat' || task.upstream.tools === undefined) return;
-  if (hiddenTokens > MAX_MARKUP_TOKENS) throw new FaultyOutput(isCut ? CUT_CALL : NO_ANSWER);
+  if (droppedTokens > MAX_MARKUP_TOKENS) throw new FaultyOutput(isCut ? CUT_CALL : NO_ANSWER);
   const followsCall = task.messages.findLast(({ role }) => role === 'assistant')?.toolCalls?.length;
   if (!isCut && !followsCall && !task.sampling.stop?.length) throw new FaultyOutput(NO_ANSWER);
 }
