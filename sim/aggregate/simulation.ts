@@ -27,6 +27,7 @@ import { VotingBody, type DecidedProposal } from './voting-body.ts';
 import { withFreshExtensions } from '../extensions/registry.ts';
 import { hasElection } from '../scenario/governance/election-input.ts';
 import { upgradeScenario } from '../../migrations/results/scenarios.ts';
+import type { Warning } from '../base/warnings.ts';
 import { listEstimateWarnings } from '../scenario/models/profile-warnings.ts';
 
 /** The result of an aggregate run. Apart from the records, a run folder stores it as summary.json. */
@@ -41,6 +42,8 @@ export interface AggregateResult extends RunRecords {
   readonly reasons: readonly string[];
   /** Input that had no effect, and planned events that did not happen, each as `subject: text`. */
   readonly warnings: readonly string[];
+  /** The same warnings, each with its type and kind. */
+  readonly typedWarnings?: readonly Warning[];
   /** The clusters' turning points, by month. */
   readonly events: readonly ClusterEvent[];
   /** The prices found for tariffs with `equalRevenue`. Absent if there are none. */

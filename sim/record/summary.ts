@@ -36,6 +36,7 @@ import { measureExtensions } from '../extensions/measure.ts';
 import type { MetricValue } from '../extensions/metric.ts';
 import type { Distribution } from '../base/distribution.ts';
 import { reportFastMode, type FastReport } from '../base/fast-mode.ts';
+import type { Warning } from '../base/warnings.ts';
 import { listPieceWarnings, reportPieces } from '../base/stream-pieces.ts';
 import { listEstimateWarnings } from '../scenario/models/profile-warnings.ts';
 
@@ -67,6 +68,8 @@ export interface Summary {
   readonly reasons: readonly string[];
   /** Problems that may make the results misleading. Absent if there are none. */
   readonly warnings?: readonly string[];
+  /** The same warnings, each with its type and kind. Absent if there are none. */
+  readonly typedWarnings?: readonly Warning[];
   /** Set if the run exceeded the fault model. `warnings` says the same in words. */
   readonly beyondModel?: BeyondModel;
   /** Which invariants were checked: `all`, or only the `guarantees`. Absent if the run did not record it. */
