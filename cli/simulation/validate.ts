@@ -87,7 +87,7 @@ function listWarnings(scenario: ResolvedScenario): string[] {
 /** Returns the warnings with which a run starts, if a table gives incomes. Only today's bills show that one is too low. */
 function listStartWarnings(scenario: ResolvedScenario): string[] {
   if (scenario.workloads.every(({ members }) => members?.incomeMicros === undefined)) return [];
-  return [...new AggregateSimulation(scenario).context.warnings.values()];
+  return [...new AggregateSimulation(scenario).context.warnings.values()].map(({ text }) => text);
 }
 
 function describeScenario({ clusters, nodes, durationUs, workloads, faults }: ResolvedScenario): string {

@@ -69,6 +69,7 @@ export function warnOfPriceCut(context: RunContext, body: string, { changes, pla
   if (ppm === 0 || ppm >= 500_000) return;
   const [written, cut, rise] = [ppm, 1e6 - ppm, 1e6 + ppm].map((one) => `${one / 1e4}%`);
   context.warn(
+    'price-cut',
     `${body}, prices of ${plannedAs}`,
     `${written} cuts prices by ${cut}; for a rise, write ${rise}`,
   );

@@ -133,9 +133,13 @@ export class Cluster {
         ? `${TARIFF_STARTS} ${month + 1}${replaced === null ? '' : `, instead of ${replaced.name}`}`
         : `the tariff breaks the protocol's limits and is not applied: ${error}`;
     if (error !== null)
-      context.warn(`${this.name}, ${proposal}`, note + this.tariffs.suggestRemedy(tariff.name));
+      context.warn(
+        'tariff-refused',
+        `${this.name}, ${proposal}`,
+        note + this.tariffs.suggestRemedy(tariff.name),
+      );
     else if (month >= context.settings.months)
-      context.warn(`${this.name}, ${tariff.name}`, `${NO_EFFECT}the ${note}, after the run`);
+      context.warn('no-effect', `${this.name}, ${tariff.name}`, `${NO_EFFECT}the ${note}, after the run`);
     return note;
   }
 
@@ -219,6 +223,7 @@ export class Cluster {
       this.subscribers.closeAll(this.totals);
       this.leave('insolvent');
       this.context.warn(
+        'insolvency',
         `${this.name}, insolvency`,
         '"answered", "served" and "monthly bill" omit its people after it closes; "demand met" includes them. Closing also stops the fall of its cash',
       );
@@ -232,6 +237,7 @@ export class Cluster {
   private stayAlone(): void {
     this.treasury.endLevy();
     this.context.warn(
+      'last-member',
       `${this.name}, exit`,
       'the last member cannot leave, so it only ends its levy and takes back its fund',
     );

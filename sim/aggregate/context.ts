@@ -2,6 +2,8 @@ import type { ResolvedUse } from '../extensions/definition.ts';
 import type { ResolvedAggregate } from '../scenario/aggregate/resolved-aggregate.ts';
 import type { ResolvedScenario } from '../scenario/resolved.ts';
 import { Hook } from './hook.ts';
+import type { Warning } from '../base/warnings.ts';
+import { warningOf, type AggregateWarningKind } from './warning-kinds.ts';
 
 export const MICROS = 1_000_000;
 
@@ -15,7 +17,7 @@ export class RunContext {
   readonly insolvency: Hook<'insolvencyBehaviours'> | null;
   readonly exit: Hook<'exitBehaviours'> | null;
   /** Warnings about the run, by subject. Only the first one on each subject is kept. */
-  readonly warnings = new Map<string, string>();
+  readonly warnings = new Map<string, Warning>();
   /** The current month, counted from 0. */
   month = 0;
   private readonly hooks = new Map<string, unknown>();
@@ -52,8 +54,8 @@ export class RunContext {
     return this.hooks.get(key) as Hook<K>;
   }
 
-  warn(subject: string, text: string): void {
-    if (!this.warnings.has(subject)) this.warnings.set(subject, `${subject}: ${text}`);
+  warn(kind: AggregateWarningKind, subject: string, text: string): void {
+    if (!this.warnings.has(subject)) this.warnings.set(subject, warningOf(kind, `${subject}: ${text}`));
   }
 
   /** Returns the month that contains a time. */

@@ -42,6 +42,7 @@ export function checkMeanSize(
   const microsPerToken = Math.max(...tariff.blocks.map((one) => one.microsPerThousand)) / 1_000;
   if ((microsPerToken * group.tokenVariance) / group.tokens <= MAX_SIZE_ERROR * worthMicros) return;
   context.warn(
+    'mean-size',
     'economy.people.worth',
     'people decide as if all requests had the mean size; at these prices they would skip more of the long ones, so usage charges may be over 10 % too high',
   );

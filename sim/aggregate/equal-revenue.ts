@@ -118,9 +118,10 @@ export class EqualRevenue {
     const text = describeResult(figures, currency);
     this.records.push(Object.freeze({ ...figures, text }));
     const subject = `${cluster.name}, equalRevenue of ${tariff.name}`;
-    if (!isReached) context.warn(subject, text);
+    if (!isReached) context.warn('equal-revenue', subject, text);
     else if (targetMicros === 0)
       context.warn(
+        'equal-revenue',
         subject,
         `the tariff in force yields nothing in month ${figures.month}, so the price is 0`,
       );

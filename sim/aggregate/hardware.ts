@@ -67,7 +67,11 @@ export class Hardware {
     const { hardware, monthUs } = context.settings;
     const model = this.listed.findLast(({ compute }) => compute !== null);
     if (hardware && model === undefined && context.investment.name !== 'none' && cluster.groups.length > 0)
-      context.warn(`${cluster.name}, investment`, 'it lists no compute node to copy, so it never buys one');
+      context.warn(
+        'no-effect',
+        `${cluster.name}, investment`,
+        'it lists no compute node to copy, so it never buys one',
+      );
     if (hardware === undefined || model === undefined || this.nodesSold > 0) return;
     const view = {
       months: cluster.monthsSoFar,

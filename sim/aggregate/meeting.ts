@@ -16,6 +16,7 @@ import type { PollResult } from './poll.ts';
 import type { AssemblyRecord } from './records.ts';
 import { labelOfTariff } from './tariff-name.ts';
 import type { NamedTariff } from './tariff-schedule.ts';
+import type { AggregateWarningKind } from './warning-kinds.ts';
 
 /** A meeting that cuts the charges by more than this share gets a warning, if its members ignore the lost revenue. */
 const LARGE_CUT = 0.1;
@@ -70,16 +71,22 @@ export class Meeting {
     this.contests.push({ motion, rival, hasPassed: result.outcome === 'passed' });
     if (result.outcome === 'no quorum')
       this.warn(
+        'no-quorum',
         'turnout',
         `the vote on ${motion.proposal} missed the quorum, so ${labelOfTariff(rival.name)} stays whatever the members prefer; see governance.quorum`,
       );
     if (lostProxies > 0)
       this.warn(
+        'lost-votes',
         'proxies',
         `${lostProxies} were lost in the vote on ${motion.proposal}, because no similar member voted, or those who did reached governance.delegateLimit`,
       );
     if (gains.every((gain) => gain === 0))
-      this.warn('abstentions', `no member gains or loses from ${motion.proposal}, so none votes for it`);
+      this.warn(
+        'no-effect',
+        'abstentions',
+        `no member gains or loses from ${motion.proposal}, so none votes for it`,
+      );
     return { result, members: this.describe(motion, gains, byCohort) };
   }
 
@@ -90,12 +97,14 @@ export class Meeting {
     const stronger = this.findStronger(winner);
     if (stronger !== undefined)
       this.warn(
+        'order-of-votes',
         'order of votes',
         `the assembly adopted ${winner.name}, but ${labelOfTariff(stronger.name)} would beat it in a direct vote, so the result depends on the order of the proposals`,
       );
     const cut = 1 - this.prospectsUnder(winner).meanBill / this.prospectsUnder(this.opening).meanBill;
     if (cut > LARGE_CUT && !this.assembly.sharesRevenue)
       this.warn(
+        'lost-revenue',
         'lost revenue',
         `${winner.name} cuts the charges by ${Math.round(100 * cut)} %, which the members ignore; with governance.assembly.sharesRevenue they expect to cover it`,
       );
@@ -117,8 +126,8 @@ export class Meeting {
     );
   }
 
-  private warn(subject: string, text: string): void {
-    this.context.warn(`${this.cluster.name}, ${subject}`, text);
+  private warn(kind: AggregateWarningKind, subject: string, text: string): void {
+    this.context.warn(kind, `${this.cluster.name}, ${subject}`, text);
   }
 
   private count(

@@ -73,6 +73,7 @@ export class Planner {
     const subject = `${current.cluster}, today`;
     if (habits.some(({ isContradicted }) => isContradicted))
       context.warn(
+        'contradicted-use',
         subject,
         `"${group.use.name}" sends nothing at a price that members pay today, so their use falls`,
       );
@@ -81,6 +82,7 @@ export class Planner {
       group.workload.members?.lifelineRequests?.some((one) => one > 0)
     )
       context.warn(
+        'ignored-input',
         subject,
         "the table's lifeline columns are ignored, because today's tariff has no lifeline",
       );

@@ -73,6 +73,7 @@ export class Population {
     if (known.length > 0 && 2 * known.length < count) {
       sources.fill('unknown');
       context.warn(
+        'few-incomes',
         `${cluster}, incomes`,
         `only ${known.length} of ${count} people have one, so there are no results by income; economy.people.inequality states a distribution for the others`,
       );

@@ -147,6 +147,7 @@ class PeriodService {
   private warnOfTightDeadline(flow: Flow, servers: readonly Server[]): void {
     if (loadOf(servers, 0, FOREIGN) > 1 && poolOf(servers, flow).deadline < TIGHT_DEADLINE)
       this.context.warn(
+        'tight-deadline',
         `${flow.cluster.name}, overload`,
         `in month ${this.context.month + 1}, the deadline is under ${TIGHT_DEADLINE} service times, so the answered share may be off by 10 points or more; check it with zoom`,
       );
@@ -163,6 +164,7 @@ class PeriodService {
       : [];
     if (working.length > 0 && !this.has(cluster, 'index'))
       this.context.warn(
+        'no-index',
         `${cluster.name}, index nodes`,
         `none is up in month ${this.context.month + 1}, but aggregate mode still routes requests`,
       );

@@ -27,8 +27,9 @@ import { VotingBody, type DecidedProposal } from './voting-body.ts';
 import { withFreshExtensions } from '../extensions/registry.ts';
 import { hasElection } from '../scenario/governance/election-input.ts';
 import { upgradeScenario } from '../../migrations/results/scenarios.ts';
-import type { Warning } from '../base/warnings.ts';
+import { withholdPass, type Warning } from '../base/warnings.ts';
 import { listEstimateWarnings } from '../scenario/models/profile-warnings.ts';
+import { warningOf } from './warning-kinds.ts';
 
 /** The result of an aggregate run. Apart from the records, a run folder stores it as summary.json. */
 export interface AggregateResult extends RunRecords {
@@ -188,6 +189,29 @@ export class AggregateSimulation {
       this.violations.push(`${invariant} in ${name}, month ${this.month + 1}: ${violation}`);
   }
 
+  private listWarnings({ votes }: RunRecords): Warning[] {
+    const { context, clusters, bodies } = this;
+    const { scenario } = context;
+    const ignored = [...listIgnoredInput(scenario), ...listAssemblyWarnings(scenario)];
+    const unpriced = clusters.flatMap((cluster) => cluster.equalRevenue.listUnpriced());
+    const uncounted = votes
+      .filter(({ outcome }) => outcome === 'not counted')
+      .map(({ body, proposal, note }) => `${body}, ${proposal}: ${note}`);
+    const untriggered = bodies.flatMap(({ name, agenda }) =>
+      agenda.untriggered.map(
+        (one) => `${name}, ${one}: this proposal was never made, because its condition never held`,
+      ),
+    );
+    return [
+      ...listEstimateWarnings(scenario).map((text) => warningOf('estimate', text)),
+      ...ignored.map((text) => warningOf('ignored-input', text)),
+      ...listCalendarWarnings(scenario).map((text) => warningOf('calendar', text)),
+      ...context.warnings.values(),
+      ...unpriced.map((text) => warningOf('no-effect', text)),
+      ...[...uncounted, ...untriggered].map((text) => warningOf('not-decided', text)),
+    ];
+  }
+
   /** Returns the results of the months so far. */
   result(): AggregateResult {
     const { context, clusters, bodies, violations } = this;
@@ -211,30 +235,20 @@ export class AggregateSimulation {
     const unfinished = this.hasOverflowed
       ? `in month ${this.month}, an amount exceeded 9 billion ${settings.currency}, the limit of exact arithmetic; use a larger currency unit`
       : `the run stopped after ${this.month} of ${settings.months} months`;
+    const judged = {
+      verdict: violations.length > 0 ? 'violated' : isComplete ? 'pass' : 'unknown',
+      reasons: violations.length > 0 || isComplete ? [...violations] : [unfinished],
+    } as const;
+    const warnings = this.listWarnings(records);
     return {
       fidelity: 'aggregate',
       scenario: scenario.name,
       seed: scenario.seed,
       version: VERSION,
       digest: digest.hex(),
-      verdict: violations.length > 0 ? 'violated' : isComplete ? 'pass' : 'unknown',
-      reasons: violations.length > 0 || isComplete ? [...violations] : [unfinished],
-      warnings: [
-        ...listEstimateWarnings(scenario),
-        ...listIgnoredInput(scenario),
-        ...listAssemblyWarnings(scenario),
-        ...listCalendarWarnings(scenario),
-        ...context.warnings.values(),
-        ...clusters.flatMap((cluster) => cluster.equalRevenue.listUnpriced()),
-        ...records.votes
-          .filter(({ outcome }) => outcome === 'not counted')
-          .map(({ body, proposal, note }) => `${body}, ${proposal}: ${note}`),
-        ...bodies.flatMap(({ name, agenda }) =>
-          agenda.untriggered.map(
-            (one) => `${name}, ${one}: this proposal was never made, because its condition never held`,
-          ),
-        ),
-      ],
+      ...withholdPass(judged, warnings),
+      warnings: warnings.map(({ text }) => text),
+      typedWarnings: warnings,
       events: clusters.flatMap(({ months }) => listEvents(months)).sort((a, b) => a.month - b.month),
       ...(equalRevenue.length === 0 ? {} : { equalRevenue }),
       incomes: clusters.map(({ subscribers }) => subscribers.incomes).filter((one) => one.people > 0),

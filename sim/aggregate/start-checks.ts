@@ -5,6 +5,7 @@ import { billTotal } from './demand.ts';
 import type { Planner } from './planner.ts';
 import type { Span } from './population.ts';
 import type { NamedTariff } from './tariff-schedule.ts';
+import type { AggregateWarningKind } from './warning-kinds.ts';
 
 /** The most people of a group who are examined. */
 const SAMPLE = 2_000;
@@ -49,6 +50,7 @@ export class StartChecks {
       for (let i = span.from; i < span.until; i++) if (this.planner.hasLowIncome(span, i)) count++;
     if (count > 0)
       this.context.warn(
+        'low-incomes',
         `${this.planner.current.cluster}, low incomes`,
         `for ${count} of the members, today's bill exceeds the budget ("spends" times the table's income), so they never pay more than today; check these incomes, and leave the cell empty if one is unknown`,
       );
@@ -58,15 +60,17 @@ export class StartChecks {
     for (const [name, spans] of this.groups) {
       const { people, losing, requests } = this.forecast(spans, tariff, false);
       const suppressed = 1 - requests / this.forecast(spans, tariff, true).requests;
-      const warn = (topic: string, text: string): void =>
-        this.context.warn(`${this.planner.current.cluster}, ${topic}${name && ` of ${name}`}`, text);
+      const warn = (kind: AggregateWarningKind, topic: string, text: string): void =>
+        this.context.warn(kind, `${this.planner.current.cluster}, ${topic}${name && ` of ${name}`}`, text);
       if (isFirst && losing / people >= MANY_LEAVING)
         warn(
+          'drift',
           'baseline',
           `${percent(losing / people)} would leave although nothing changes, because their bill exceeds the assumed worth of their answers; if they are members today, set "aggregate.baseline: today"`,
         );
       if (suppressed >= MUCH_SUPPRESSED)
         warn(
+          'budgets',
           'budgets',
           `they suppress ${percent(suppressed)} of the requests under the tariff ${tariff.name}; check "income" and "spends" in ${name === '' ? 'economy.people' : 'aggregate.groups'}`,
         );

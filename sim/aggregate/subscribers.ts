@@ -229,6 +229,7 @@ export class Subscribers {
     const share = failed / (sent[LIFELINE] + sent[PAID]);
     if (share > NEGLIGIBLE_FAILURES)
       this.context.warn(
+        'overload',
         `${this.incomes.cluster}, today's service`,
         `${(100 * share).toFixed(1)} % of the requests fail in month 1, which lowers bills and drives members away; if they are answered today, check the nodes and the deadline`,
       );

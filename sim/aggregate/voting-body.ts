@@ -350,6 +350,7 @@ export class VotingBody {
     if (new Set(seats).size === 1) return;
     const unusual = clusters.flatMap(({ name }, i) => (seats[i] === 1 ? [] : `${name} has ${seats[i]}`));
     context.warn(
+      'council-seats',
       `${this.name}, seats`,
       `clusters hold unequal numbers of seats (${unusual.join(', ')}), because each region has ${SEATS_OF_REGION}; weights and mandates apply per seat, so a cluster without one has no vote; governance.council.seats gives each cluster one`,
     );
@@ -359,6 +360,7 @@ export class VotingBody {
     const { context, name, homes } = this;
     if (discarded > 0)
       context.warn(
+        'lost-votes',
         `${name}, delegation`,
         `the limit of ${setup.delegateLimit} per delegate discarded ${Number(discarded.toFixed(2))} of the delegated votes on ${submission.name}; governance.delegateLimit changes it`,
       );
@@ -372,6 +374,7 @@ export class VotingBody {
       clusters.some((one) => clusters.some((other) => conditions.isCut(one, other)))
     )
       context.warn(
+        'vote-timing',
         `${name}, validators`,
         `a fault could delay the vote on ${submission.name}, but aggregate mode counts it on time`,
       );
@@ -399,7 +402,7 @@ export class VotingBody {
   }
 
   private warnOfNoEffect({ plannedAs }: Submission, cause: string): string {
-    this.context.warn(`${this.name}, ${plannedAs}`, NO_EFFECT + cause);
+    this.context.warn('no-effect', `${this.name}, ${plannedAs}`, NO_EFFECT + cause);
     return NO_EFFECT + cause;
   }
 
