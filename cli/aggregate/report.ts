@@ -87,7 +87,11 @@ export function printAggregate(
 function printMergedWarnings(result: AggregateResult): void {
   const warnings = mergeSimilar(result.warnings);
   if (warnings.length === 0) return;
-  printWarnings(warnings.slice(0, MOST_ROWS), printLine);
+  printWarnings(
+    warnings.slice(0, MOST_ROWS).map((text) => ({ type: 'result', kind: 'aggregate', text })),
+    result.reasons,
+    printLine,
+  );
   if (warnings.length > MOST_ROWS)
     printLine(`         and ${warnings.length - MOST_ROWS} more, in summary.json`);
   printLine();

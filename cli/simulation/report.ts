@@ -48,7 +48,7 @@ export function printSummary(
   const isUnasked = hasRequests && expectsNothing(expectations);
   printVerdict(summary, isUnasked ? 'no expectations for requests are set; see `expect`' : null, say);
   printChecks(summary, say);
-  printWarnings(summary.warnings ?? [], say);
+  printWarnings(summary.typedWarnings ?? [], summary.reasons, say);
   say();
   if (summary.warmUpUs !== undefined)
     say(`Request and serving metrics exclude a warm-up of ${summary.warmUpUs / 1e6} s.\n`);

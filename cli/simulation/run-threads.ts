@@ -26,7 +26,7 @@ export async function runOnCores(file: string, jobs: number, options: RunOptions
   const cores = Math.max(...partOf) + 1;
   if (cores > 1 && scenario.extensions !== undefined)
     printNote("each thread has its own copy of an extension's variables; if clusters share one, omit --jobs");
-  for (const warning of listEstimateWarnings(scenario)) printError(`warning: ${warning}`);
+  for (const { type, text } of listEstimateWarnings(scenario)) printError(`${type}: ${text}`);
   const beganMs = performance.now();
   let run: Awaited<ReturnType<typeof runInThreads>>;
   try {

@@ -1,4 +1,5 @@
 /** The verdict and the warnings with which the report of a run opens, at either fidelity. */
+import type { Warning } from '../../sim/base/warnings.ts';
 import type { Summary } from '../../sim/record/summary.ts';
 import { clip, wrap, type Say } from './lines.ts';
 
@@ -21,7 +22,8 @@ export function repeatFailure({ verdict }: Judged, say: Say): void {
   if (verdict !== 'pass') say(`\nThe verdict is "${verdict}". The reasons are at the top of this report.`);
 }
 
-export function printWarnings(warnings: readonly string[], say: Say): void {
-  for (const warning of warnings)
-    wrap(warning, 69).forEach((line, i) => say((i === 0 ? 'warning' : '').padEnd(9) + line));
+/** Prints each warning under the name of its type, unless the verdict gave it as one of its `reasons`. */
+export function printWarnings(warnings: readonly Warning[], reasons: readonly string[], say: Say): void {
+  for (const { type, text } of warnings.filter((one) => !reasons.includes(one.text)))
+    wrap(text, 69).forEach((line, i) => say((i === 0 ? type : '').padEnd(9) + line));
 }

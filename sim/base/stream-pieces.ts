@@ -3,6 +3,7 @@ import { SECOND_US } from '../../core/kernel/time.ts';
 import { DEFAULT_PARAMETERS, type Parameters } from '../../core/schema/parameters.ts';
 import type { ResolvedScenario, ResolvedWorkload } from '../scenario/resolved.ts';
 import { isTraced } from './trace-rows.ts';
+import type { Warning } from './warnings.ts';
 
 export const TRACE_PIECE_US = 5 * SECOND_US;
 
@@ -35,11 +36,11 @@ export function describePieces({ pieceUs }: { readonly pieceUs?: number }): stri
 }
 
 /** Warns of message loss, whose effect depends on the interval: a lost first piece is noticed only when the second arrives. */
-export function listPieceWarnings(scenario: ResolvedScenario): string[] {
+export function listPieceWarnings(scenario: ResolvedScenario): Warning[] {
   if (reportPieces(scenario).pieceUs === undefined) return [];
   const { faults, network } = scenario;
   if (network.lossPpm === 0 && !faults.some(({ kind }) => kind === 'loss')) return [];
-  return [
-    'with coarse stream pieces, message loss delays first tokens more; set parameters.piece to 100ms to study loss',
-  ];
+  const text =
+    'with coarse stream pieces, message loss delays first tokens more; set parameters.piece to 100ms to study loss';
+  return [{ type: 'note', kind: 'coarse-pieces', text }];
 }

@@ -1,4 +1,5 @@
 /** Tells the user which promises no longer applied to a run that left the fault model, and what it lost. */
+import type { Warning } from '../base/warnings.ts';
 import type { Invariant, Violation } from '../invariants/support/invariant.ts';
 import type { World } from '../world/world.ts';
 
@@ -33,16 +34,19 @@ export function findBeyondModel(
 }
 
 /** Returns the warnings of a run's summary. */
-export function describeBeyondModel({ causes, lapsed, losses }: BeyondModel): string[] {
+export function listBeyondModelWarnings({ causes, lapsed, losses }: BeyondModel): Warning[] {
   const events = new Set(causes.map(({ atUs, cause }) => `at ${(atUs / 1e6).toFixed(1)} s, ${cause}`));
   const effect =
     lapsed.length === 0
       ? 'No guarantee that it exercised relies on that.'
       : `These guarantees no longer applied in full: ${lapsed.join(', ')}.`;
-  const lines = lapsed.flatMap((name) => {
+  const lost = lapsed.flatMap((name): Warning[] => {
     const [first, ...others] = losses.filter(({ invariant }) => invariant === name);
     const more = others.length === 0 ? '' : ` (summary.json lists ${others.length} more)`;
-    return first === undefined ? [] : `Lost beyond the fault model (${name}): ${first.what}${more}.`;
+    if (first === undefined) return [];
+    const text = `Lost beyond the fault model (${name}): ${first.what}${more}.`;
+    return [{ type: 'result', kind: 'loss', text }];
   });
-  return [`The run left the fault model: ${[...events].join('; ')}. ${effect}`, ...lines];
+  const text = `The run left the fault model: ${[...events].join('; ')}. ${effect}`;
+  return [{ type: 'result', kind: 'beyond-model', text }, ...lost];
 }

@@ -6,6 +6,7 @@ import { WALL_EPOCH_US } from '../base/clocks.ts';
 import type { Scope } from '../people/governance/scopes.ts';
 import type { ResolvedProposal } from '../scenario/governance/resolved-governance.ts';
 import { formatDuration } from '../../formats/units.ts';
+import type { Warning } from '../base/warnings.ts';
 import type { World } from '../world/world.ts';
 import { archiveOf, plannedProposals } from './decisions.ts';
 
@@ -64,7 +65,7 @@ export function describeUncounted(world: World): string[] {
 }
 
 /** Returns a warning for each tariff that passed its vote, and is overdue but not in force. */
-export function listUnappliedTariffs(world: World): string[] {
+export function listUnappliedTariffs(world: World): Warning[] {
   return world.treasurers.list.flatMap(({ cluster, speaker }) => {
     const { name, economy, governance } = world.scenario.clusters[cluster];
     const applied = world.payers
@@ -83,10 +84,11 @@ export function listUnappliedTariffs(world: World): string[] {
         changes.some((one) => one.what === 'tariff' && overdue.some((late) => late.name === one.name)),
       )
       .filter((one) => hasPassed(one.name))
-      .map(
-        (one) =>
-          `${name}, ${one.name}: the tariff passed, but is not in force; check its track's timelock and the parameters tariffRise, lifelineRequests and tariffNotice`,
-      );
+      .map((one): Warning => ({
+        type: 'result',
+        kind: 'tariff-not-in-force',
+        text: `${name}, ${one.name}: the tariff passed, but is not in force; check its track's timelock and the parameters tariffRise, lifelineRequests and tariffNotice`,
+      }));
   });
 }
 

@@ -7,6 +7,7 @@ import type { RandomState } from '../../core/kernel/rng.ts';
 import type { Router, RoutingPure } from '../../core/requests/router.ts';
 import type { Search } from '../../core/requests/search-state.ts';
 import type { ResolvedNode } from '../scenario/resolved.ts';
+import type { Warning } from '../base/warnings.ts';
 import type { World } from '../world/world.ts';
 import type { ResultCheck } from './guard.ts';
 import type { Policy } from './policy.ts';
@@ -142,7 +143,7 @@ export class PolicyRouter implements Router {
 }
 
 /** Warns of policies that may take `maxTokens` for the answer's length. */
-export function listRoutingWarnings({ scenario, machines }: World): string[] {
+export function listRoutingWarnings({ scenario, machines }: World): Warning[] {
   if (scenario.workloads.every(({ maxTokens }) => maxTokens !== undefined)) return [];
   const names = machines.flatMap(({ node, cluster }) => {
     const { nodeRouter, clusterRouter }: RoutingPure = node.pure;
@@ -151,11 +152,13 @@ export function listRoutingWarnings({ scenario, machines }: World): string[] {
       ? scenario.clusters[cluster].routing!.name
       : [];
   });
-  return [...new Set(names)].map(
-    (name) =>
+  return [...new Set(names)].map((name) => ({
+    type: 'invalid',
+    kind: 'routing-input',
+    text:
       `routing policy "${name}": it read maxTokens, which is 0 because the requests set no limit; ` +
       'set users.maxTokens, or use expectedCompletion',
-  );
+  }));
 }
 
 function expectMember(views: readonly unknown[], list: string): ResultCheck {

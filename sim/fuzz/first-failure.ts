@@ -23,7 +23,7 @@ export function findFailure(scenario: ResolvedScenario): Failure | null {
     const shownUs = Math.ceil((simulation?.world.nowUs ?? 0) / 1_000_000 + 1) * 1_000_000;
     return { failure, reasons: [message], shownUs };
   }
-  const { verdict, reasons } = simulation.verdict();
+  const { verdict, reasons } = simulation.verdictOfChecks();
   const failure = failureOf(verdict, reasons);
   return failure === null ? null : { failure, reasons, shownUs: simulation.world.nowUs };
 }

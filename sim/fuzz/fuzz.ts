@@ -94,7 +94,7 @@ export function runUnder(
     return abortedResult(seed, failureOfError(error as Error), (error as Error).message);
   }
   const { world } = simulation;
-  const { verdict, reasons } = simulation.verdict();
+  const { verdict, reasons } = simulation.verdictOfChecks();
   const witnesses = simulation.checker.witnesses(world);
   const tier = simulation.checker.breaches().at(0)?.tier;
   return {

@@ -6,6 +6,7 @@ import { Distribution } from '../base/distribution.ts';
 import { isCutOff, projectEndUs } from '../base/open-requests.ts';
 import { objectiveOf } from '../base/token-timings.ts';
 import { isTraced } from '../base/trace-rows.ts';
+import type { Warning } from '../base/warnings.ts';
 import { REST_US } from '../scenario/places/workload-context.ts';
 import type { ResolvedScenario } from '../scenario/resolved.ts';
 import type { World } from '../world/world.ts';
@@ -23,7 +24,7 @@ const ADVISED = { warmUp: 4, measured: 6, rest: 4 } as const;
 /** Answer times are rounded up to these, so that the runs of a study give few different warnings. */
 const STEPS_US = [1, 2, 5, 10, 20, 30, 60, 120, 180, 300].map((seconds) => seconds * SECOND_US);
 
-export function listLengthWarnings(world: World): string[] {
+export function listLengthWarnings(world: World): Warning[] {
   const { scenario, users, nowUs } = world;
   // In a recovery phase, clients send requests until the end on purpose.
   if (nowUs < scenario.durationUs || scenario.calm !== undefined || users.sent === 0) return [];
@@ -39,10 +40,10 @@ export function listLengthWarnings(world: World): string[] {
       ? ['requests are still open at the end, so shares are estimates, and latencies omit them']
       : []),
   ];
-  return [
+  const text =
     `${WARNING_OPENINGS['too-short']} for answers that take up to about ${formatTime(stepUs)}: ${effects.join('; ')}. ` +
-      adviseTimes(scenario, stepUs, isLoadLow, isEndEarly),
-  ];
+    adviseTimes(scenario, stepUs, isLoadLow, isEndEarly);
+  return [{ type: 'invalid', kind: 'too-short', text }];
 }
 
 /** Returns the 95th percentile of the answer times, with estimates for the open requests. */

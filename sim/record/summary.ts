@@ -2,12 +2,12 @@ import { KINDS } from '../../core/node/protocol.ts';
 import { REFUSALS } from '../../core/base/refusals.ts';
 import { AGENT_STATES } from '../../core/schema/agent-plan.ts';
 import { ERROR_CODES } from '../../core/schema/outcomes.ts';
-import { findBeyondModel, type BeyondModel, describeBeyondModel } from '../checks/beyond-model.ts';
+import { findBeyondModel, type BeyondModel } from '../checks/beyond-model.ts';
 import { checksOf, type Checks } from '../checks/suspensions.ts';
 import { findChecker } from '../checks/checker-first.ts';
 import type { DiscoveryReport, MembershipReport } from '../checks/detector-accuracy.ts';
 import { reportDecisions, type DecisionReport } from '../checks/decisions.ts';
-import { listUnappliedTariffs, listProposalOutcomes, type ProposalOutcome } from '../checks/proposals.ts';
+import { listProposalOutcomes, type ProposalOutcome } from '../checks/proposals.ts';
 import { reportLifelines, type LifelineReport } from '../checks/lifelines.ts';
 import {
   reportQuintiles,
@@ -18,9 +18,6 @@ import {
   type TariffReport,
 } from '../checks/money.ts';
 import type { Checker, InvariantCount, NamedViolation, Verdict } from '../checks/checker.ts';
-import { listRoutingWarnings } from '../extensions/router.ts';
-import { listLimitWarnings } from './limit-warnings.ts';
-import { listMemoryWarnings } from './memory-warnings.ts';
 import { projectBill } from './projected-bill.ts';
 import type { DebtReport } from '../people/economy/creditors.ts';
 import { endOf } from '../people/pods/owned-pod.ts';
@@ -29,16 +26,15 @@ import { findSinglePoints } from '../base/topology.ts';
 import { Outcomes } from '../people/users/request-totals.ts';
 import { isWarmUp } from '../base/token-timings.ts';
 import { VERSION } from '../../core/node/version.ts';
-import { listLengthWarnings } from './run-length.ts';
+import { listRunWarnings } from './run-warnings.ts';
 import { isServing, reportServing, type ServingReport } from './serving.ts';
 import type { World } from '../world/world.ts';
 import { measureExtensions } from '../extensions/measure.ts';
 import type { MetricValue } from '../extensions/metric.ts';
 import type { Distribution } from '../base/distribution.ts';
 import { reportFastMode, type FastReport } from '../base/fast-mode.ts';
-import type { Warning } from '../base/warnings.ts';
-import { listPieceWarnings, reportPieces } from '../base/stream-pieces.ts';
-import { listEstimateWarnings } from '../scenario/models/profile-warnings.ts';
+import { withholdPass, type Warning } from '../base/warnings.ts';
+import { reportPieces } from '../base/stream-pieces.ts';
 
 /** Latency percentiles of successful requests, in ms. They are null if no request succeeded, and within 0.05 % above 20,000 requests. */
 export interface Latencies {
@@ -66,9 +62,9 @@ export interface Summary {
   readonly verdict: Verdict;
   /** Why the verdict is not `pass`. */
   readonly reasons: readonly string[];
-  /** Problems that may make the results misleading. Absent if there are none. */
+  /** The texts of the run's warnings. Absent if there are none. */
   readonly warnings?: readonly string[];
-  /** The same warnings, each with its type and kind. Absent if there are none. */
+  /** The same warnings, each with its type and kind. One of type `invalid` turns `pass` into `unknown`. Absent if there are none. */
   readonly typedWarnings?: readonly Warning[];
   /** Set if the run exceeded the fault model. `warnings` says the same in words. */
   readonly beyondModel?: BeyondModel;
@@ -226,25 +222,15 @@ export function summarize(
     if (entry !== undefined && tally.sent[entry.kind] > 0) messages[entry.name] = tally.sent[entry.kind];
   }
   const beyondModel = findBeyondModel(world, checker?.invariants ?? []);
-  const warnings = [
-    ...(beyondModel === undefined ? [] : describeBeyondModel(beyondModel)),
-    ...listLimitWarnings(world),
-    ...listLengthWarnings(world),
-    ...listEstimateWarnings(scenario),
-    ...listMemoryWarnings(world),
-    ...listRoutingWarnings(world),
-    ...listPieceWarnings(scenario),
-    ...listUnappliedTariffs(world),
-  ];
+  const warnings = listRunWarnings(world, beyondModel);
   const summary = {
     scenario: scenario.name,
     seed: scenario.seed,
     version: VERSION,
     digest: world.digest(),
-    verdict,
-    reasons,
+    ...withholdPass({ verdict, reasons }, warnings),
     ...(checker === null ? {} : { checks: checksOf(scenario) }),
-    ...(warnings.length > 0 ? { warnings } : {}),
+    ...(warnings.length > 0 ? { warnings: warnings.map(({ text }) => text), typedWarnings: warnings } : {}),
     ...(beyondModel === undefined ? {} : { beyondModel }),
     ...reportFastMode(scenario),
     ...reportPieces(scenario),

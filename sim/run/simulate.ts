@@ -1,7 +1,10 @@
 import { planRecoveryPhase } from '../generators/base/recovery-phase.ts';
+import { withholdPass } from '../base/warnings.ts';
+import { findBeyondModel } from '../checks/beyond-model.ts';
 import { Checker, type Verdict } from '../checks/checker.ts';
 import { CheckerFirst } from '../checks/checker-first.ts';
 import { withChecks, type Checks } from '../checks/suspensions.ts';
+import { listRunWarnings } from '../record/run-warnings.ts';
 import { summarize, type Summary } from '../record/summary.ts';
 import { FRAME_PERIOD_US, Recorder, type Reel } from '../record/recorder.ts';
 import type { ResolvedScenario } from '../scenario/resolved.ts';
@@ -125,13 +128,21 @@ export class Simulation {
     this.recorder?.close(this.world);
   }
 
+  /** Returns the verdict of the run so far. A run whose figures are invalid gets `unknown` in place of `pass`. */
   verdict(): { verdict: Verdict; reasons: string[] } {
+    const warnings = listRunWarnings(this.world, findBeyondModel(this.world, this.checker.invariants));
+    const { verdict, reasons } = withholdPass(this.verdictOfChecks(), warnings);
+    return { verdict, reasons: [...reasons] };
+  }
+
+  /** @internal Returns the verdict of the checks alone, for the search for failures. Here `unknown` always means a stopped run. */
+  verdictOfChecks(): { verdict: Verdict; reasons: string[] } {
     return this.checker.verdict(this.world, this.world.nowUs >= this.world.scenario.durationUs);
   }
 
   /** Returns the verdict and the figures of the run so far, as `watershed run --json` reports them. */
   summary(): Summary {
-    const { verdict, reasons } = this.verdict();
+    const { verdict, reasons } = this.verdictOfChecks();
     return summarize(this.world, verdict, reasons, this.wallMs, this.checker);
   }
 }

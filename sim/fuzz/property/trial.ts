@@ -66,7 +66,7 @@ function findScenarioFailure({ checker, world }: Simulation): Failure | null {
 }
 
 function findBuiltInFailure(simulation: Simulation): Failure | null {
-  const { verdict, reasons } = simulation.verdict();
+  const { verdict, reasons } = simulation.verdictOfChecks();
   // Without a recovery phase, faults may rightly prevent progress until the end.
   const mustRecover = simulation.world.scenario.calm !== undefined;
   return verdict === 'violated' || (verdict === 'stalled' && mustRecover) ? failureFor(reasons[0]) : null;

@@ -1,14 +1,15 @@
 /** Says when a profile's times are not measurements of the model that it serves. */
+import type { Warning } from '../../base/warnings.ts';
 import type { Profile } from '../base/profile-schema.ts';
 import type { ResolvedScenario } from '../resolved.ts';
 import type { SectionEntries } from '../sections.ts';
 
-export function listEstimateWarnings({ nodes }: ResolvedScenario): string[] {
-  const warnings = nodes
+export function listEstimateWarnings({ nodes }: ResolvedScenario): Warning[] {
+  const texts = nodes
     .flatMap(({ profile, modelProfiles = {} }) => (profile ? [profile, ...Object.values(modelProfiles)] : []))
     .filter(({ estimate }) => estimate !== undefined)
     .map(({ name, estimate }) => `profile ${name} is an estimate: ${estimate}`);
-  return [...new Set(warnings)];
+  return [...new Set(texts)].map((text) => ({ type: 'note', kind: 'estimate', text }));
 }
 
 export function listModelMismatches(
