@@ -203,7 +203,7 @@ export class AggregateSimulation {
       ),
     );
     return [
-      ...listEstimateWarnings(scenario).map((text) => warningOf('estimate', text)),
+      ...listEstimateWarnings(scenario),
       ...ignored.map((text) => warningOf('ignored-input', text)),
       ...listCalendarWarnings(scenario).map((text) => warningOf('calendar', text)),
       ...context.warnings.values(),

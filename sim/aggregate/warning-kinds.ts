@@ -4,7 +4,6 @@ import type { Warning, WarningType } from '../base/warnings.ts';
 const TYPES = {
   'ignored-input': 'note',
   'no-effect': 'note',
-  estimate: 'note',
   calendar: 'note',
   'council-seats': 'note',
   'price-cut': 'note',
