@@ -47,14 +47,17 @@ const tariffFields = {
   levy: probabilityField('Share of revenue that subsidises other regions. Default 5%.').optional(),
 };
 
-const tariffSchema = mapField('A later tariff. Omitted fields keep their previous values.', {
-  from: durationField('Time at which the tariff takes effect.'),
-  announced: durationField(
-    'Time at which operators sign and announce the tariff. Default: as late as the tariffNotice parameter allows.',
-  ).optional(),
-  ...tariffFields,
-  equalRevenue: equalRevenueField.optional(),
-});
+const tariffSchema = mapField(
+  'A later tariff. It inherits omitted fields from the tariff that starts before it.',
+  {
+    from: durationField('Time at which the tariff takes effect.'),
+    announced: durationField(
+      'Time at which operators sign and announce the tariff. Default: as late as the tariffNotice parameter allows.',
+    ).optional(),
+    ...tariffFields,
+    equalRevenue: equalRevenueField.optional(),
+  },
+);
 export type WrittenTariff = Omit<z.output<typeof tariffSchema>, 'from' | 'announced' | 'equalRevenue'>;
 
 const peopleSchema = mapField('The incomes and payment behaviour of users.', {

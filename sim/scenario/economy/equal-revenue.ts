@@ -36,22 +36,3 @@ export function resolveMovingPrice(
     problems.add(place, `${name} has no ${written}`, `a block from 1 to ${blocks.length}`);
   return block;
 }
-
-/** Refuses a tariff that follows one with `equalRevenue` and omits the moving price, which is unknown before the run. */
-export function checkInheritedPrice(
-  previous: ResolvedTariff,
-  next: ResolvedTariff,
-  written: { readonly fixed?: unknown; readonly blocks?: unknown },
-  place: SourcePath,
-  problems: Problems,
-): void {
-  // Rivals start together, so neither builds on the other's result.
-  if (previous.equalRevenue === undefined || previous.fromUs === next.fromUs) return;
-  const key = previous.equalRevenue === 'fixed' ? 'fixed' : 'blocks';
-  if (written[key] === undefined && next.equalRevenue !== previous.equalRevenue)
-    problems.addOfKey(
-      place,
-      `${next.name} would inherit "${key}" from ${previous.name}, whose price is found only during the run`,
-      `"${key}" as well`,
-    );
-}

@@ -1,7 +1,8 @@
 import { HOUR_US, MINUTE_US, NEVER_US, SECOND_US } from '../../../core/kernel/time.ts';
 import type { Parameters } from '../../../core/schema/parameters.ts';
 import type { Economy, WrittenSpending, WrittenTariff } from './economy-schema.ts';
-import { checkInheritedPrice, resolveMovingPrice } from './equal-revenue.ts';
+import { resolveMovingPrice } from './equal-revenue.ts';
+import { checkInheritance, findPredecessors } from './inheritance.ts';
 import type { ResolveContext } from '../faults/fault-context.ts';
 import type { Money } from '../../../formats/money.ts';
 import type {
@@ -155,42 +156,43 @@ function resolveTariffs(all: readonly Written[], merged: Economy, ground: Tariff
       })),
     )
     .sort((left, right) => left.written.from - right.written.from);
-  let last: ResolvedTariff = {
+  const first: ResolvedTariff = {
     ...DEFAULT_TARIFF,
     ...readTariff(merged),
     name: FIRST_NAME,
     fromUs: 0,
     announcedUs: 0,
   };
-  checkTariff(last, merged, place, ground);
+  checkTariff(first, merged, place, ground);
   // Nodes would reject such an initial tariff and bill nothing. Later tariffs may be invalid, to test their rejection.
-  if (last.lifelineRequests < ground.leastLifeline)
+  if (first.lifelineRequests < ground.leastLifeline)
     ground.problems.add(
       all.findLast(({ value }) => value.lifeline !== undefined)?.place.at('lifeline') ?? place,
-      `a lifeline of ${last.lifelineRequests} requests a day`,
+      `a lifeline of ${first.lifelineRequests} requests a day`,
       `at least ${ground.leastLifeline}, or a lower lifelineRequests parameter`,
     );
-  const falls = last.blocks.some(
+  const falls = first.blocks.some(
     (block, i, all) => i > 0 && block.microsPerThousand < all[i - 1].microsPerThousand,
   );
   if (falls && !ground.problems.isAggregate)
     ground.problems.add(place, 'a block that costs less than the one before', 'prices that do not fall');
-  const tariffs = [last];
+  const tariffs = [first];
   for (const { name, written, place } of later) {
     const { from: fromUs, announced: announcedUs = Math.max(0, fromUs - ground.noticeUs) } = written;
-    last = { ...last, ...readTariff(written), name, fromUs, announcedUs };
-    checkTariff(last, written, place, ground);
+    const predecessors = findPredecessors(tariffs, fromUs);
+    const tariff = { ...predecessors[0], ...readTariff(written), name, fromUs, announcedUs };
+    delete tariff.equalRevenue;
+    checkTariff(tariff, written, place, ground);
     if (tariffs.some((other) => other.name === name))
       ground.problems.addOfKey(place, `${name} is defined twice`, 'each name once');
-    const tariff = { ...last };
     if (written.equalRevenue !== undefined)
       tariff.equalRevenue = resolveMovingPrice(
         written.equalRevenue,
-        last,
+        tariff,
         place.at('equalRevenue'),
         ground.problems,
       );
-    checkInheritedPrice(tariffs.at(-1)!, tariff, written, place, ground.problems);
+    checkInheritance(predecessors, tariff, written, place, ground.problems);
     tariffs.push(tariff);
   }
   return tariffs;

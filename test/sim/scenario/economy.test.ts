@@ -37,6 +37,32 @@ describe('the economy section of a scenario', () => {
     ]);
   });
 
+  describe('with rival tariffs', () => {
+    const RIVALS = ['dear: { from: 60s, fixed: 5EUR, lifeline: 40 }', 'lean: { from: 60s, jobs: 1% }'];
+    const ORDERS = [RIVALS, RIVALS.toReversed()];
+    const withTariffs = (...tariffs: string[]): string =>
+      `${forAll(`fixed: 2EUR, tariffs: { early: { from: 40s, lifeline: 30 }, ${tariffs.join(', ')} }`)}parameters: { tariffNotice: 20s }\n`;
+    const tariffOf = (name: string, ...tariffs: string[]) =>
+      load(withTariffs(...tariffs)).clusters[0]!.economy!.tariffs.find((one) => one.name === name);
+
+    it('lets each inherit from the tariff before them all', () => {
+      for (const rivals of ORDERS) {
+        expect(tariffOf('lean', ...rivals)).to.include({ fixedMicros: 2e6, lifelineRequests: 30 });
+        expect(tariffOf('dear', ...rivals)).to.include({ jobsPpm: 300_000 });
+      }
+    });
+
+    it('lets a later tariff inherit only the keys on which they agree', () => {
+      for (const rivals of ORDERS) {
+        expect(() => tariffOf('next', ...rivals, 'next: { from: 90s, fixed: 3EUR }')).to.throw(
+          /next follows rivals .* that differ in "lifeline", "jobs"/,
+        );
+        const next = 'next: { from: 90s, fixed: 3EUR, lifeline: 30, jobs: 2% }';
+        expect(tariffOf('next', ...rivals, next)).to.include({ levyPpm: 50_000 });
+      }
+    });
+  });
+
   it('rejects a first tariff with falling block prices, which nodes would not accept', () => {
     const blocks = (price: string): string =>
       forAll(`blocks: [{ upTo: 10, price: 2EUR }, { price: ${price} }]`);
