@@ -1,6 +1,6 @@
 /** The opening of an aggregate run's summary: its decision, and the members' bills compared with today's. */
 import type { AggregateResult } from '../../sim/aggregate/simulation.ts';
-import { labelOpening, listDecisions, summarizeResults } from '../../viz/figures/aggregate-summary.ts';
+import { labelOpening, summarizeResults } from '../../viz/figures/aggregate-summary.ts';
 import { describeBasis } from '../../viz/figures/bill-basis.ts';
 import {
   BILLS_HEADER,
@@ -21,7 +21,7 @@ const MOST_CLUSTERS = 3;
 /** Prints the opening of the run's page, without its verdict and the findings that the tables below repeat. */
 export function printDecisions(result: AggregateResult): void {
   const { what, why, also } = summarizeResults(result);
-  const decisions = also.slice(0, Math.max(0, listDecisions(result).length - 1));
+  const decisions = also.filter(({ matter }) => matter === 'decision');
   for (const [label, sentences] of labelOpening({ what, why, also: decisions, checks: [] }))
     wrap(sentences.map(({ text }) => text).join(' '), COLUMNS - LABEL_WIDTH).forEach((line, i) =>
       printLine((i === 0 ? label : '').padEnd(LABEL_WIDTH) + line),

@@ -1,5 +1,6 @@
 import type { DecisionReport } from '../../sim/checks/decisions.ts';
 import { describeSeats } from '../../viz/decisions/election-text.ts';
+import { rank } from '../../viz/words/ranking.ts';
 import type { Phase } from '../../sim/base/phases.ts';
 import { describePieces } from '../../sim/base/stream-pieces.ts';
 import type { ResolvedScenario } from '../../sim/scenario/resolved.ts';
@@ -24,7 +25,7 @@ export interface SavedSummary extends Summary {
   readonly written?: LineCounts;
 }
 
-/** Prints the report of `run`: the verdict, then the results, then how the run was made and where it is stored. */
+/** Prints the report of `run`: the verdict, the results by importance, then how the run was made and where it is stored. */
 export function printSummary(
   summary: SavedSummary,
   {
@@ -52,13 +53,16 @@ export function printSummary(
   say();
   if (summary.warmUpUs !== undefined)
     say(`Request and serving metrics exclude a warm-up of ${summary.warmUpUs / 1e6} s.\n`);
-  if (hasRequests) printRequests(summary, say);
-  printAgents(summary, say);
-  printPods(summary, say);
-  printDecisions(summary, say);
-  printMoney(summary, say);
-  if (summary.standing !== undefined) printFinalState(summary.standing, say);
-  if (hasRequests) printLatencies(summary, say);
+  const sections = rank([
+    { matter: 'service', print: () => hasRequests && printRequests(summary, say) },
+    { matter: 'service', print: () => printAgents(summary, say) },
+    { matter: 'service', print: () => printPods(summary, say) },
+    { matter: 'decision', print: () => printDecisions(summary, say) },
+    { matter: 'money', print: () => printMoney(summary, say) },
+    { matter: 'activity', print: () => summary.standing && printFinalState(summary.standing, say) },
+    { matter: 'latency', print: () => hasRequests && printLatencies(summary, say) },
+  ]);
+  for (const { print } of sections) print();
   printServing(summary, say);
   printMetrics(summary, say);
   printFaults(summary, faults, say);

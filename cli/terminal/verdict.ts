@@ -1,15 +1,20 @@
 /** The verdict and the warnings with which the report of a run opens, at either fidelity. */
 import type { Warning } from '../../sim/base/warnings.ts';
-import type { Summary } from '../../sim/record/summary.ts';
+import { findShortfall, type JudgedRun } from '../../viz/words/shortfalls.ts';
 import { clip, wrap, type Say } from './lines.ts';
 
 const MOST_REASONS = 5;
 
-type Judged = Pick<Summary, 'verdict' | 'reasons'>;
-
 /** Prints the verdict and its first reasons. `limitOfPass` says what a pass does not show. */
-export function printVerdict({ verdict, reasons }: Judged, limitOfPass: string | null, say: Say): void {
-  say(`verdict  ${verdict}${verdict === 'pass' && limitOfPass !== null ? `   (${limitOfPass})` : ''}`);
+export function printVerdict(run: JudgedRun, limitOfPass: string | null, say: Say): void {
+  const { verdict, reasons = [] } = run;
+  const remark =
+    verdict === 'violated'
+      ? `the run ${findShortfall(run)!.predicate}`
+      : verdict === 'pass'
+        ? limitOfPass
+        : null;
+  say(`verdict  ${verdict}${remark === null ? '' : `   (${remark})`}`);
   for (const reason of reasons.slice(0, MOST_REASONS)) {
     wrap(reason, 69).forEach((line, i) => say(`       ${i === 0 ? '· ' : '  '}${clip(line, 71)}`));
   }
@@ -18,7 +23,7 @@ export function printVerdict({ verdict, reasons }: Judged, limitOfPass: string |
 }
 
 /** Repeats a verdict other than `pass`, because a long report scrolls it off the screen. */
-export function repeatFailure({ verdict }: Judged, say: Say): void {
+export function repeatFailure({ verdict }: JudgedRun, say: Say): void {
   if (verdict !== 'pass') say(`\nThe verdict is "${verdict}". The reasons are at the top of this report.`);
 }
 

@@ -41,6 +41,8 @@ export interface AggregateResult extends RunRecords {
   /** `violated` if an invariant failed, and `unknown` if the run stopped early. */
   readonly verdict: 'pass' | 'violated' | 'unknown';
   readonly reasons: readonly string[];
+  /** The number of failed checks of invariants. A missed expectation is none. Absent if the run did not record it. */
+  readonly violations?: number;
   /** Input that had no effect, and planned events that did not happen, each as `subject: text`. */
   readonly warnings: readonly string[];
   /** The same warnings, each with its type and kind. */
@@ -249,6 +251,7 @@ export class AggregateSimulation {
       ...withholdPass(judged, warnings),
       warnings: warnings.map(({ text }) => text),
       typedWarnings: warnings,
+      violations: violations.length,
       events: clusters.flatMap(({ months }) => listEvents(months)).sort((a, b) => a.month - b.month),
       ...(equalRevenue.length === 0 ? {} : { equalRevenue }),
       incomes: clusters.map(({ subscribers }) => subscribers.incomes).filter((one) => one.people > 0),

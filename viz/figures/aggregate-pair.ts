@@ -12,6 +12,8 @@ import { byMonth, denominatorOf, findMonthlyShift, QUANTITIES, type Quantity } f
 import { listSome, unnumbered } from './names.ts';
 import { leadWithShift, noteShift } from './shifts.ts';
 import { formatFigure } from '../../formats/quantity-text.ts';
+import { compareVerdicts, compareVotes } from '../pair/outcomes.ts';
+import { MINOR_CHANGE, MINOR_SHARE, rank, type Matter } from '../words/ranking.ts';
 
 export interface AggregatePair {
   readonly kind: 'pair';
@@ -21,7 +23,16 @@ export interface AggregatePair {
 }
 
 /** The quantities that can be the main effect. The others follow from them, or omit the people who left. */
-const OUTCOMES = ['demand-met', 'surplus', 'subscribers', 'cash', 'debt', 'nodes', 'levy', 'owed'];
+const OUTCOMES: Readonly<Record<string, Matter>> = {
+  'demand-met': 'service',
+  subscribers: 'service',
+  surplus: 'money',
+  cash: 'money',
+  debt: 'money',
+  levy: 'money',
+  owed: 'money',
+  nodes: 'activity',
+};
 const MAX_EFFECTS = 3;
 
 function lengthOf({ months }: AggregateRun): number {
@@ -79,13 +90,15 @@ function compare(runs: Pair<AggregateRun>, quantity: Quantity): (Sentence & { si
       ? ''
       : ` The largest change is in ${most.cluster}, from ${most.values.map(format).join(' to ')}.`;
   const text = `${title} ${isBalance ? 'after' : 'over'} ${counted(last, 'month')} came to ${format(b)} in run B, against ${format(a)} in run A.${where}`;
-  // Nodes come in small numbers, so a single one would often outweigh the effects on people.
+  const size = Math.abs(b - a) / whole;
   return [
     {
       text: leadWithShift(findPairShift(runs, quantity), text),
       section: 'months',
       quantity: name,
-      size: Math.abs(b - a) / whole / (unit === 'nodes' ? 5 : 1),
+      matter: OUTCOMES[name],
+      isMinor: size < (unit === '%' ? MINOR_SHARE : MINOR_CHANGE),
+      size,
     },
   ];
 }
@@ -102,29 +115,41 @@ function describeLastTariffs({ months, votes }: AggregateRun): string {
 
 /** Returns the differences between two runs, with the most important one first. */
 export function summarizePair({ runs }: AggregatePair): Sentence[] {
-  const contrast = (section: Sentence['section'], describe: (run: AggregateRun) => string): Sentence[] => {
+  const contrast = (
+    matter: Matter,
+    section: Sentence['section'],
+    describe: (run: AggregateRun) => string,
+  ): Sentence[] => {
     const [a, b] = runs.map(describe);
-    return a === b ? [] : [{ text: `In run B, ${b}. In run A, ${a}.`, section }];
+    return a === b ? [] : [{ text: `In run B, ${b}. In run A, ${a}.`, section, matter }];
   };
-  const effects = QUANTITIES.filter(({ name }) => OUTCOMES.includes(name)).flatMap((one) =>
-    compare(runs, one),
-  );
-  const sentences = [
-    ...contrast('months', (run) => describeDepartures(run) || 'no cluster left or closed'),
-    ...(lengthOf(runs[0]) === lengthOf(runs[1]) ? contrast('months', describeLastTariffs) : []),
-    ...effects.sort((a, b) => b.size - a.size).slice(0, MAX_EFFECTS),
-    ...contrast('votes', ({ votes }) =>
-      votes.length === 0
-        ? 'no proposal came to a vote'
-        : `${sum(votes, ({ outcome }) => Number(outcome === 'passed'))} of ${counted(votes.length, 'proposal')} passed`,
-    ),
-    ...contrast('metrics', (run) => `the metrics cover ${counted(lengthOf(run), 'month')}`),
+  const verdicts = compareVerdicts(runs).map((one): Sentence => ({ ...one, section: 'metrics' }));
+  if (verdicts.some(({ matter }) => matter === 'invalid')) return rank(verdicts);
+  const votes = compareVotes([runs[0].votes, runs[1].votes]).map((one): Sentence => ({
+    ...one,
+    section: 'votes',
+  }));
+  const effects = QUANTITIES.filter(({ name }) => name in OUTCOMES)
+    .flatMap((one) => compare(runs, one))
+    .sort((a, b) => b.size - a.size);
+  const differences = [
+    ...contrast('loss', 'months', (run) => describeDepartures(run) || 'no cluster left or closed'),
+    ...(lengthOf(runs[0]) === lengthOf(runs[1]) ? contrast('decision', 'months', describeLastTariffs) : []),
+    ...(votes.length > 0 ? votes : contrast('decision', 'votes', countPassed)),
+    ...rank(effects).slice(0, MAX_EFFECTS),
+    ...contrast('setup', 'metrics', (run) => `the metrics cover ${counted(lengthOf(run), 'month')}`),
   ];
   const text =
     runs[0].digest === runs[1].digest
       ? 'The runs have identical results.'
       : 'The main totals are the same in both runs.';
-  return sentences.length > 0 ? sentences : [{ text, section: 'metrics' }];
+  if (differences.length === 0) differences.push({ text, section: 'metrics', matter: 'setup' });
+  return rank([...verdicts, ...differences]);
+}
+
+function countPassed({ votes }: AggregateRun): string {
+  if (votes.length === 0) return 'no proposal came to a vote';
+  return `${sum(votes, ({ outcome }) => Number(outcome === 'passed'))} of ${counted(votes.length, 'proposal')} passed`;
 }
 
 /** Returns a chart of both federations and, if they share several clusters, a chart of each cluster's difference. */

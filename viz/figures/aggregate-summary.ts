@@ -8,14 +8,14 @@ import { explainIncomes, hasIncomes } from './incomes.ts';
 import { describeTariffDecision, type Decision } from './tariff-decision.ts';
 import { describeVoteDecision } from './vote-decision.ts';
 import { formatFigure } from '../../formats/quantity-text.ts';
+import { MINOR_SHARE, rank, type Matter, type Ranked } from '../words/ranking.ts';
+import { describeShortfall, findShortfall } from '../words/shortfalls.ts';
 
-export interface Sentence {
+export interface Sentence extends Ranked {
   readonly text: string;
   /** The section with the evidence, and the monthly quantity to show there. */
   readonly section: 'bills' | 'months' | 'quintiles' | 'votes' | 'metrics';
   readonly quantity?: string;
-  /** Sentences with a higher weight come first. Default: 0. */
-  readonly weight?: number;
 }
 
 /** The sentences with which a page opens, in the form of the dashboard's overview. */
@@ -44,30 +44,42 @@ function keyOfVote({ body, proposal }: VoteRecord): string {
   return `${body}: ${proposal}`;
 }
 
-/** Opens with the run's decision, or else with its most notable finding. Only a failed check comes before it. */
+/** Returns the opening of a run's page. A verdict other than `pass` takes its place in the ranking. */
 export function summarizeRun(run: AggregateResult): Opening {
   const results = summarizeResults(run);
-  const verdict = describeVerdict(run);
-  if (run.verdict === 'pass') return { ...results, checks: [verdict] };
-  return { ...results, what: [verdict, ...results.what], checks: [] };
+  const shortfall = findShortfall(run);
+  if (shortfall === undefined) {
+    const text = 'No check failed. Aggregate mode models months, so it does not test the protocols.';
+    return { ...results, checks: [{ text, section: 'metrics', matter: 'setup' }] };
+  }
+  const verdict: Sentence = {
+    ...shortfall,
+    text: describeShortfall('The run', shortfall),
+    section: 'metrics',
+  };
+  return { ...results, what: rank([verdict, ...results.what]), checks: [] };
 }
 
-/** Returns a run's opening without its verdict. */
+/** Returns a run's opening without its verdict. The main decision keeps its reasons if another finding comes first. */
 export function summarizeResults(run: AggregateResult): Omit<Opening, 'checks'> {
-  const [main, ...later] = listDecisions(run);
-  const findings = hasSubscribers(run)
-    ? [...describeClusters(run), describeMoney(run), describeService(run), ...describeQuintiles(run)]
-    : [];
-  findings.sort((a, b) => (b.weight ?? 0) - (a.weight ?? 0));
-  const linked = (texts: readonly string[], section: Sentence['section']): Sentence[] =>
-    texts.length === 0 ? [] : [{ text: texts.join(' '), section }];
-  const what = main === undefined ? findings.splice(0, 1) : linked(main.decision.what, main.section);
-  if (what.length === 0) what.push({ text: 'No proposal came to a vote.', section: 'metrics' });
-  return {
-    what,
-    why: linked(main?.decision.why ?? [], run.votes.length > 0 ? 'votes' : 'bills'),
-    also: [...later.flatMap(({ decision, section }) => linked(decision.what, section)), ...findings],
-  };
+  const decisions = listDecisions(run);
+  const sentenceOf = (texts: readonly string[], section: Sentence['section']): Sentence[] =>
+    texts.length === 0 ? [] : [{ text: texts.join(' '), section, matter: 'decision' }];
+  const why = sentenceOf(decisions[0]?.decision.why ?? [], run.votes.length > 0 ? 'votes' : 'bills');
+  const [first, ...also] = rank([
+    ...decisions.flatMap(({ decision, section }) => sentenceOf(decision.what, section)),
+    ...(hasSubscribers(run)
+      ? [...describeClusters(run), describeMoney(run), describeService(run), ...describeQuintiles(run)]
+      : []),
+  ]);
+  if (first === undefined)
+    return {
+      what: [{ text: 'No proposal came to a vote.', section: 'metrics', matter: 'setup' }],
+      why,
+      also,
+    };
+  if (first.matter === 'decision') return { what: [first], why, also };
+  return { what: [first], why: [], also: also.toSpliced(1, 0, ...why) };
 }
 
 /** Returns the rows of an opening that have sentences, with the dashboard's labels. */
@@ -101,24 +113,24 @@ function describeClusters(run: AggregateResult): Sentence[] {
     last: own.at(-1)!,
   }));
   const sentences: Sentence[] = [];
-  const add = (quantity: string, weight: number, text: string): void =>
-    void sentences.push({ text, section: 'months', quantity, weight });
+  const add = (quantity: string, matter: Matter, text: string): void =>
+    void sentences.push({ text, section: 'months', quantity, matter });
   const departures = describeDepartures(run);
-  if (departures !== '') add('cash', 4, `During the run, ${departures}.`);
+  if (departures !== '') add('cash', 'loss', `During the run, ${departures}.`);
   const taker = greatest(clusters, ({ received, paid, spent }) => (received - paid) / spent);
   const giver = greatest(clusters, ({ received, paid }) => paid - received)!;
   if (taker !== undefined && taker.received > taker.paid) {
     const net = taker.received - taker.paid;
     add(
       'transfers',
-      1,
+      'money',
       `The cluster that depended most on the levy was ${taker.name}: it received ${money(net)} net, or ${percent(net, taker.spent)} of its spending. ` +
         `The largest net payer was ${giver.name}, with ${money(giver.paid - giver.received)}.`,
     );
   }
   const debtor = greatest(clusters, ({ last }) => last.owed);
   if (debtor !== undefined && debtor.last.owed > 0)
-    add('owed', 1, `At the end, ${debtor.name} owed other clusters ${money(debtor.last.owed)}.`);
+    add('owed', 'money', `At the end, ${debtor.name} owed other clusters ${money(debtor.last.owed)}.`);
   return sentences;
 }
 
@@ -128,8 +140,9 @@ function describeService({ months }: AggregateResult): Sentence {
     months.filter(({ sent }) => sent > 0),
     ({ answered, sent }) => answered / sent,
   );
-  const link = { section: 'months', quantity: 'answered' } as const;
-  if (worst === undefined) return { text: `The subscribers sent no requests in ${length}.`, ...link };
+  const link = { section: 'months', quantity: 'answered', matter: 'service' } as const;
+  if (worst === undefined)
+    return { text: `The subscribers sent no requests in ${length}.`, ...link, isMinor: true };
   const [answered, sent, demand] = (['answered', 'sent', 'demand'] as const).map((field) =>
     sum(months, (one) => one[field]),
   );
@@ -137,10 +150,11 @@ function describeService({ months }: AggregateResult): Sentence {
   const met =
     demand === 0 ? '' : `${percent(answered, demand)} of everyone’s demand was met. Of the requests sent, `;
   const total = `In ${length}, ${met}${percent(answered, sent)} ${met === '' ? 'of requests ' : ''}were answered`;
-  if (worst.answered >= 0.99 * worst.sent)
+  if (worst.answered >= (1 - MINOR_SHARE) * worst.sent)
     return {
-      text: `${total}, and no cluster fell below 99 % in any month.`,
+      text: `${total}, and no cluster fell below ${100 * (1 - MINOR_SHARE)} % in any month.`,
       ...link,
+      isMinor: true,
       ...(demand > 0 && { quantity: 'demand-met' }),
     };
   const outage =
@@ -151,7 +165,6 @@ function describeService({ months }: AggregateResult): Sentence {
     worst.nodes === 0 ? 'it had no compute nodes' : `${outage}its load was ${percent(worst.load, 1)}`;
   return {
     text: `${total}; the low point was ${percent(worst.answered, worst.sent)} in ${worst.cluster} in month ${worst.month}, when ${state}.`,
-    weight: worst.answered < 0.95 * worst.sent ? 3 : 0,
     ...link,
   };
 }
@@ -175,7 +188,7 @@ function describeMoney({ months, currency, measurements }: AggregateResult): Sen
     text: `Subscribers ${trend}, ${covered}, and the clusters ended with ${cash} ${currency} in cash${unspent}.`,
     section: 'months',
     quantity: hasShrunk ? 'subscribers' : 'cash',
-    weight: hasShrunk ? 2 : 0,
+    matter: 'money',
   };
 }
 
@@ -197,15 +210,7 @@ function describeQuintiles(run: AggregateResult): Sentence[] {
     const [lightest, heaviest] = ends(byQuintile(run, 'answered', 'demand', 'use'));
     texts.push(`The lightest users had ${lightest} of their demand met, and the heaviest ${heaviest}.`);
   }
-  return texts.length === 0 ? [] : [{ text: texts.join(' '), section: 'quintiles' }];
-}
-
-function describeVerdict({ verdict, reasons }: AggregateResult): Sentence {
-  const more = reasons.length > 1 ? ` (and ${formatFigure(reasons.length - 1)} more)` : '';
-  const text = {
-    pass: 'No check failed. Aggregate mode models months, so it does not test the protocols.',
-    violated: `An invariant was violated: ${reasons[0]}${more}.`,
-    unknown: `The run has no verdict${reasons.length > 0 ? `: ${reasons[0]}` : ', because it stopped early'}.`,
-  }[verdict];
-  return { text, section: 'metrics' };
+  return texts.length === 0
+    ? []
+    : [{ text: texts.join(' '), section: 'quintiles', matter: 'money', isMinor: true }];
 }

@@ -1,4 +1,5 @@
 /** Sentences with links. They hold only text, so names from a scenario never become markup. */
+import type { Ranked } from '../words/ranking.ts';
 import type { FrameHeader } from '../../sim/record/frame.ts';
 import { formatClock } from '../words/clock.ts';
 import { labelOfCluster, shortNodeName } from '../words/sentences.ts';
@@ -20,9 +21,8 @@ export interface Link extends Target {
 export type Phrase = readonly (string | Link)[];
 type Insert = string | number | Link | Phrase;
 
-/** One topic of a run, e.g. its votes. The overview starts with the topic that has the highest weight. */
-export interface Topic {
-  readonly weight: number;
+/** One topic of a run, e.g. its votes. The overview starts with the most important one. */
+export interface Topic extends Ranked {
   readonly what: Phrase;
   readonly why: readonly Phrase[];
   /** Replaces `what` if another topic comes first and this one gets a single sentence. */

@@ -31,6 +31,7 @@ export interface RunSummary
         | 'invariants'
         | 'breaches'
         | 'warnings'
+        | 'typedWarnings'
         | 'beyondModel'
         | 'malice'
         | 'refused'

@@ -1,9 +1,11 @@
 /** Finds the main difference between the results of two runs, and the chart and the view that show it. */
-import { greatest, sum } from 'd3-array';
+import { sum } from 'd3-array';
 import type { Pair } from '../../sim/run/divergence.ts';
 import type { Summary } from '../../sim/record/summary.ts';
 import { findShift } from '../../sim/study/denominators.ts';
 import { formatFigure } from '../../formats/quantity-text.ts';
+import { MINOR_CHANGE, MINOR_SHARE, rank, type Ranked } from '../words/ranking.ts';
+import { compareVerdicts, compareVotes, type Vote } from './outcomes.ts';
 
 interface Target {
   readonly view: string;
@@ -23,9 +25,7 @@ interface Total extends Omit<MainEffect, 'text'> {
   describe(value: string): string;
 }
 
-interface Measure extends Omit<MainEffect, 'text'> {
-  /** Scales the difference. One percentage point of failures counts as much as 10 % of latency. */
-  readonly weight: number;
+interface Measure extends Omit<MainEffect, 'text'>, Ranked {
   /** Returns the value, and the whole if the value is a part of one. */
   of(summary: Summary): readonly [value: number | null | undefined, whole?: number];
   describe(value: string): string;
@@ -55,7 +55,7 @@ const POD_SUCCESSES: Total = {
 
 const MEASURES: readonly Measure[] = [
   {
-    weight: 10,
+    matter: 'service',
     column: 'failed_per_s',
     target: showMetric('failed'),
     of: ({ requests }) => [sum(Object.values(requests.errors)), requests.total - requests.open],
@@ -63,7 +63,7 @@ const MEASURES: readonly Measure[] = [
     ratio: { total: ANSWERS, denominatorOf: ({ requests }) => requests.total - requests.open },
   },
   {
-    weight: 10,
+    matter: 'service',
     column: 'pod_failures_per_s',
     target: { view: 'map', options: { tab: 'pods' } },
     of: ({ pods }) => [countPodFailures(pods?.ended), pods?.total ?? 0],
@@ -71,7 +71,7 @@ const MEASURES: readonly Measure[] = [
     ratio: { total: POD_SUCCESSES, denominatorOf: ({ pods }) => pods?.total },
   },
   {
-    weight: 1,
+    matter: 'latency',
     column: 'latency_p95_s',
     target: { view: 'requests' },
     unitOf: () => 'ms',
@@ -80,7 +80,7 @@ const MEASURES: readonly Measure[] = [
     ratio: { total: ANSWERS, denominatorOf: ({ requests }) => requests.ok },
   },
   {
-    weight: 0.5,
+    matter: 'money',
     column: 'cash',
     target: showMetric('cash'),
     // Later months replace earlier ones.
@@ -90,9 +90,9 @@ const MEASURES: readonly Measure[] = [
     unitOf: ({ money = [] }) => [...new Set(money.map(({ currency }) => currency))].join(' or '),
     describe: (value) => `the clusters’ final cash was ${value}`,
   },
-  { ...ANSWERS, weight: 0.5 },
+  { ...ANSWERS, matter: 'service' },
   {
-    weight: 0.2,
+    matter: 'messages',
     column: 'messages_per_s',
     target: { view: 'map' },
     of: ({ messages }) => [sum(Object.values(messages))],
@@ -100,7 +100,7 @@ const MEASURES: readonly Measure[] = [
   },
 ];
 
-function compare(measure: Measure, runs: Pair<Summary>): (MainEffect & { size: number })[] {
+function compare(measure: Measure, runs: Pair<Summary>): (MainEffect & Ranked)[] {
   const [[a, wholeA], [b, wholeB]] = runs.map((run) => measure.of(run));
   if (typeof a !== 'number' || typeof b !== 'number' || wholeA === 0 || wholeB === 0) return [];
   const [textA, textB] = runs.map((run) => {
@@ -108,49 +108,52 @@ function compare(measure: Measure, runs: Pair<Summary>): (MainEffect & { size: n
     return `${amount.join(' of ')} ${measure.unitOf?.(run) ?? ''}`.trim();
   });
   const larger = Math.max(Math.abs(a), Math.abs(b));
-  const size = measure.weight * Math.abs(b / (wholeB ?? larger) - a / (wholeA ?? larger));
+  const size = Math.abs(b / (wholeB ?? larger) - a / (wholeA ?? larger));
   if (textA === textB || size === 0) return [];
   const { ratio } = measure;
+  const isMinor = size < (wholeA === undefined ? MINOR_CHANGE : MINOR_SHARE);
   const clause = `${measure.describe(textB)}, against ${textA}`;
   const shift = findShift(
     undefined,
     runs.map((run) => ratio?.denominatorOf(run)),
   );
   if (ratio === undefined || shift === undefined)
-    return [{ ...measure, size, text: `In run B, ${clause} in run A.` }];
+    return [{ ...measure, isMinor, text: `In run B, ${clause} in run A.` }];
   const [totalA, totalB] = runs.map((run) => formatFigure(ratio.total.of(run)[0]));
   const text = `In run B, ${ratio.total.describe(totalB)}, against ${totalA} in run A; ${clause}.`;
-  return [{ ...measure, ...ratio.total, size, text }];
+  return [{ ...measure, ...ratio.total, isMinor, text }];
 }
 
-function compareOutcomes([a, b]: Pair<Summary>): MainEffect | undefined {
-  if (a.verdict !== b.verdict && [a, b].some(({ verdict }) => verdict === 'violated'))
-    return {
-      text: `Only run ${a.verdict === 'violated' ? 'A' : 'B'} violated an invariant.`,
-      target: { view: 'map', options: { tab: 'events' } },
-    };
-  for (const { proposal, cluster, fate } of b.proposals ?? []) {
-    const other = a.proposals?.find((one) => one.proposal === proposal && one.cluster === cluster);
-    if (other !== undefined && other.fate !== fate)
-      return {
-        text: `The vote on “${proposal}” in ${cluster} ended as “${fate}” in run B, and as “${other.fate}” in run A.`,
-        target: { view: 'decisions', options: { cluster } },
-      };
-  }
-  return undefined;
+function listVotes({ proposals = [], decisions = [] }: Summary): Vote[] {
+  return proposals.map(({ cluster, proposal, fate }) => ({
+    body: cluster,
+    proposal,
+    outcome: fate,
+    elected: decisions.findLast((one) => one.cluster === cluster && one.proposal === proposal)?.elected,
+  }));
 }
 
-/** A different verdict or vote comes first, followed by the largest measured difference. */
+/** States the verdicts and the most important difference in the votes, and then that in the figures. */
 export function findMainEffect([a, b]: Pair<Summary | null>): MainEffect {
   if (a === null || b === null)
     return { text: 'The results cannot be compared, because a run has no summary.' };
-  const largest = greatest(
-    MEASURES.flatMap((one) => compare(one, [a, b])),
-    ({ size }) => size,
+  const verdicts = compareVerdicts([a, b]).map((one): MainEffect & Ranked =>
+    one.matter === 'invariant' ? { ...one, target: { view: 'map', options: { tab: 'events' } } } : one,
   );
-  const outcome = compareOutcomes([a, b]);
-  const lengths =
-    a.simulatedUs === b.simulatedUs ? '' : `Run ${a.simulatedUs < b.simulatedUs ? 'A' : 'B'} is shorter.`;
-  const text = [outcome?.text, largest?.text, lengths].filter(Boolean).join(' ');
-  return { ...largest, ...outcome, text: text || 'The main results are the same in both runs.' };
+  const votes = compareVotes([listVotes(a), listVotes(b)]).map((one): MainEffect & Ranked => ({
+    ...one,
+    target: { view: 'decisions', options: { cluster: one.body } },
+  }));
+  const isInvalid = verdicts.some(({ matter }) => matter === 'invalid');
+  const measured = isInvalid ? [] : rank(MEASURES.flatMap((one) => compare(one, [a, b])));
+  const findings = rank([...verdicts, ...votes.slice(0, 1), ...measured.slice(0, 1)]);
+  const sentences = findings.map(({ text }) => text);
+  if (a.simulatedUs !== b.simulatedUs)
+    sentences.push(`Run ${a.simulatedUs < b.simulatedUs ? 'A' : 'B'} is shorter.`);
+  const target = findings.find((one) => one.target !== undefined)?.target;
+  return {
+    ...measured[0],
+    ...(target && { target }),
+    text: sentences.join(' ') || 'The main results are the same in both runs.',
+  };
 }

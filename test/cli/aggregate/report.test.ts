@@ -66,7 +66,7 @@ describe('the report of an aggregate run', () => {
     const reasons = Array.from({ length: 20 }, (_, i) => `money-conserved: month ${i + 1}`);
     const report = reportOf({ ...simulateAggregate(scenario), verdict: 'violated', reasons }, scenario);
     expect(report.join('\n')).to.match(
-      /\nverdict {2}violated\n( +· .*\n){5} +and 15 more, in summary\.json\n/,
+      /\nverdict {2}violated .*\n( +· .*\n){5} +and 15 more, in summary\.json\n/,
     );
   });
 

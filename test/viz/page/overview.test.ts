@@ -153,7 +153,7 @@ describe('the opening screen of a run @browser', function () {
     );
     expect(text).to.match(/City bills .* levy held only \d.* bill of 7\.88 EUR/);
     expect(text).to.match(/paid at 4:40, and the refusals stopped until 4:5\d; .* until the run ended/);
-    expect(text).to.include('In City, the poorest fifth of subscribers paid');
+    expect(text).to.match(/Of [\d,]+ requests, \d+ failed/);
     await page.waitForSelector(`${at('month')} tr:has-text("Cash at the end of the run"):has-text("-90.57")`);
     await page.waitForSelector('main:has-text("a month lasts 100 s here")');
     await expectView('money');

@@ -9,8 +9,12 @@ const withFailures = (failed: number, ended = 1_000, open = 0) => ({
   errors: { BUSY: failed },
 });
 const voted = (fate: string) => [{ proposal: 'raise', cluster: 'france', fate }];
+const elected = (...names: string[]) => [{ proposal: 'raise', cluster: 'france', elected: names }];
+const INVALID = [{ type: 'invalid', kind: 'too-short', text: 'the run is too short' }];
 const BASE = {
   verdict: 'pass',
+  invariants: { 'one-outcome': { violated: 0 } },
+  decisions: elected('ann', 'bob'),
   simulatedUs: 1e6,
   requests: withFailures(10),
   latencyMs: { p95: 1_000 },
@@ -62,7 +66,7 @@ describe('the main effect of a pair', () => {
     ],
     [
       { requests: withFailures(5, 500), latencyMs: { p95: 100 } },
-      'In run B, 495 requests were answered, against 990 in run A; the p95',
+      'In run B, 495 requests were answered, against 990 in run A.',
       'answered_per_s',
       'metrics',
     ],
@@ -72,7 +76,32 @@ describe('the main effect of a pair', () => {
       'pod_failures_per_s',
       'map',
     ],
-    [{ verdict: 'violated' }, 'Only run B violated', undefined, 'map'],
+    [
+      { verdict: 'violated', invariants: { 'one-outcome': { violated: 1 } } },
+      'Only run B violated an invariant',
+      undefined,
+      'map',
+    ],
+    [
+      { verdict: 'violated', reasons: ['91 % succeeded'], requests: withFailures(90) },
+      'Only run B missed an expectation: 91 % succeeded. In run B, 90 of',
+      'failed_per_s',
+      'metrics',
+    ],
+    [
+      { verdict: 'violated', typedWarnings: INVALID, requests: withFailures(90) },
+      'Only run B gave invalid figures: the run is too short.',
+      undefined,
+      undefined,
+    ],
+    [
+      { decisions: elected('cy', 'ann'), messages: { ask: 50_000 } },
+      'elected ann and cy in run B, but ann and bob in run A. In run B, 50,000 messages',
+      'messages_per_s',
+      'decisions',
+    ],
+    [{ decisions: elected('bob', 'ann') }, 'The main results are the same', undefined, undefined],
+    [{ requests: withFailures(30), latencyMs: { p95: 9_000 } }, '30 of 1,000', 'failed_per_s', 'metrics'],
     [{ simulatedUs: 2e6 }, 'Run A is shorter', undefined, undefined],
     [{}, 'the same in both runs', undefined, undefined],
   ] as const)

@@ -37,7 +37,7 @@ export function modelsTopic(evidence: Evidence): Topic | null {
       ? 'no node rolled back'
       : `a new version was rolled back ${formatTimes(rollbacks.length)}`;
   return {
-    weight: rollbacks.length > 0 ? 64 : 52,
+    matter: rollbacks.length > 0 ? 'incident' : 'activity',
     what: say`Nodes received new versions of ${names} during the run, and ${result}.`,
     why: [quote(event)],
     opening,
@@ -53,7 +53,12 @@ export function trustTopic(evidence: Evidence): Topic | null {
     text: counted(new Set(changes.map(({ subject }) => subject!.name)).size, 'node'),
     ...opening,
   };
-  return { weight: 51, what: say`The trust level of ${nodes} changed.`, why: [quote(first)], opening };
+  return {
+    matter: 'activity',
+    what: say`The trust level of ${nodes} changed.`,
+    why: [quote(first)],
+    opening,
+  };
 }
 
 export function membershipTopic(evidence: Evidence): Topic | null {
@@ -67,7 +72,7 @@ export function membershipTopic(evidence: Evidence): Topic | null {
   const fault = faults.find((one) => overlaps(one, first.atUs) && affects(header, one, node));
   const cause = fault === undefined ? [] : say`, during ${nameFault(header, fault)}`;
   return {
-    weight: 30,
+    matter: 'activity',
     what: say`${counted(count, 'node')} ${count === 1 ? 'was' : 'were'} declared dead, and ${returned} rejoined.`,
     why: [say`The first was ${nodeLink(header, node, first.atUs)} at ${timeLink(first.atUs)}${cause}.`],
     opening: { view: 'map', atUs: first.atUs },
@@ -81,5 +86,5 @@ export function agentsTopic({ summary }: Evidence): Topic | null {
     .sort((left, right) => right[1] - left[1])
     .map(([state, count]) => say`${count} ended as “${labelOf(state)}”`);
   const what = say`Users started ${counted(total, 'agent')} (multi-step jobs)${results.length === 0 ? '' : ': '}${listOf(results, 6)}.`;
-  return { weight: 57, what, why: [], opening: { view: 'map' } };
+  return { matter: 'service', what, why: [], opening: { view: 'map' } };
 }

@@ -21,7 +21,6 @@ import { listOf, say, timeLink, type Phrase, type Topic } from '../sentence.ts';
 
 /** Counting normally takes a few seconds. A longer wait needs an explanation. */
 const LATE_US = 15_000_000;
-const WEIGHT = 66;
 
 type Context = Pick<Evidence, 'header' | 'faults' | 'frames' | 'decisions'>;
 
@@ -39,7 +38,7 @@ export function decisionsTopic(evidence: Evidence): Topic | null {
   if (proposal === undefined) return null;
   const course = explainUnusualVote(evidence, proposal, endUs);
   return {
-    weight: WEIGHT + interestOf(proposal, endUs),
+    matter: 'decision',
     guarantees: ['one-decision', 'ballots-counted', 'decisions-act'],
     what: say`${stateDecision(evidence, proposal)}.`,
     why: course.length > 0 ? course : explainUsualVote(evidence, proposal),
@@ -57,7 +56,7 @@ export function otherDecisionsTopic(evidence: Evidence): Topic | null {
   const more =
     rest.length === 0 ? [] : say`; ${passed} of ${counted(rest.length, 'further proposal')} passed`;
   return {
-    weight: WEIGHT - 1,
+    matter: 'decision',
     what: say`${stateDecision(evidence, second)}${more}.`,
     why: [],
     opening: openingOf(second, endUs),

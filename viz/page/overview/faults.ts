@@ -51,7 +51,7 @@ export function byzantineTopic({ header, summary, happenings }: Evidence): Topic
   );
   const response = rejected.length === 0 ? [] : say`; of all messages in the run, nodes rejected ${reasons}`;
   return {
-    weight: 62,
+    matter: 'incident',
     what: describeByzantine(header, first, first.fromUs + VISIBLE_US),
     why: summary === null ? [] : [say`${who} misbehaved ${formatTimes(acts)}${response}.`],
     opening: { view: 'map', atUs: atUs ?? first.fromUs + VISIBLE_US },
@@ -68,5 +68,5 @@ export function faultsTopic({ header, faults, endUs }: Evidence): Topic {
     first === undefined
       ? say`${ran} without injected faults.`
       : say`${ran} with ${count}${nameFault(header, first)}.`;
-  return { weight: 0, what, why: [], opening: { view: 'map' } };
+  return { matter: 'setup', isMinor: true, what, why: [], opening: { view: 'map' } };
 }

@@ -28,7 +28,7 @@ export function debtTopic(evidence: Evidence): Topic | null {
     options: { outcome: refusals.outcome },
   };
   return {
-    weight: 70,
+    matter: 'loss',
     guarantees: ['debtors-warned', 'settlements-true', 'bills-true'],
     what: say`Between ${timeLink(firstUs)} and ${timeLink(lastUs)}, ${creditor} refused ${refused} from users in ${debtors} because of unpaid bills (e.g. ${exampleLink(refusals)}), and served only their free daily requests.`,
     why: debt === undefined ? [] : [explainDebt(evidence, debt), describeSequel(evidence, debt, refusals)],
@@ -108,7 +108,7 @@ export function moneyTopic({ header, summary, endUs }: Evidence): Topic | null {
   );
   const burden = say`poorest fifth of subscribers paid ${poorest}${isSkipping ? ' because of the price' : ''}; the richest fifth paid ${richest}.`;
   return {
-    weight: 55,
+    matter: 'money',
     guarantees: ['bills-true', 'books-balanced', 'lifelines-first'],
     what: say`In ${counted(months.length, 'billing month')}${length === null ? '' : ` (${length})`}, ${name} charged its subscribers ${amount(charged(cluster))}${cash}${excess}.`,
     ...(quintiles.length < 2

@@ -1,5 +1,6 @@
 /** Derives the overview with which a run opens: what happened, why, and which guarantees were tested. */
 import { findDebtRefusals } from '../../data/failures.ts';
+import { rank } from '../../words/ranking.ts';
 import { agentsTopic, membershipTopic, modelsTopic, trustTopic } from './changes.ts';
 import { decisionsTopic, otherDecisionsTopic } from './decisions.ts';
 import type { Evidence } from './evidence.ts';
@@ -20,18 +21,19 @@ export interface Overview {
   readonly opening: Target;
 }
 
+/** Topics of equal importance keep this order. */
 const TOPICS: readonly ((evidence: Evidence) => Topic | null)[] = [
   verdictTopic,
   decisionsTopic,
   otherDecisionsTopic,
   debtTopic,
   moneyTopic,
+  requestsTopic,
   podsTopic,
+  agentsTopic,
   modelsTopic,
   trustTopic,
   byzantineTopic,
-  agentsTopic,
-  requestsTopic,
   membershipTopic,
   faultsTopic,
 ];
@@ -41,9 +43,7 @@ const MAX_MIDDLE = 3;
 
 export function composeOverview(evidence: Evidence): Overview {
   const topics = new Map(TOPICS.map((topicOf) => [topicOf, topicOf(evidence)]));
-  const [main, ...others] = [...topics.values()]
-    .filter((topic) => topic !== null)
-    .sort((left, right) => right.weight - left.weight);
+  const [main, ...others] = rank([...topics.values()].filter((topic) => topic !== null));
   const refusals = findDebtRefusals(evidence.failures);
   // If many requests failed and the main topic does not say so, one sentence is reserved for them.
   const reported = main === topics.get(debtTopic) ? (refusals?.count ?? 0) : 0;
@@ -51,8 +51,8 @@ export function composeOverview(evidence: Evidence): Overview {
     ? others.find((topic) => topic === topics.get(requestsTopic))
     : undefined;
   const why = main.why.slice(0, reserved === undefined ? MAX_MIDDLE : MAX_MIDDLE - 1);
-  // The weight 0 marks the setup, which only fills an overview that would otherwise be too short.
-  const notable = others.filter(({ weight }) => weight > 0 || why.length < 2);
+  // The setup only fills an overview that would otherwise be too short.
+  const notable = others.filter((topic) => topic !== topics.get(faultsTopic) || why.length < 2);
   // A second topic gets its explanation only if it fits whole, and not if that would repeat the main topic.
   const [second] = notable;
   const isWhole = second !== undefined && why.length + 1 + second.why.length <= MAX_MIDDLE;

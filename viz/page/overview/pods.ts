@@ -42,7 +42,7 @@ export function podsTopic(evidence: Evidence): Topic | null {
     const requests = counted(summary?.pods?.total ?? 0, 'request');
     const what = summary === null ? say`The run has ${all}.` : say`Users sent ${requests} to ${all}.`;
     return {
-      weight: lost.length > 0 ? 75 : 45,
+      matter: lost.length > 0 ? 'loss' : 'activity',
       what,
       why: [...problems, ...describeFailures(evidence)],
       opening: POD_LIST,
@@ -50,7 +50,7 @@ export function podsTopic(evidence: Evidence): Topic | null {
   }
   const certified = deleting.length === 0 ? 'every deletion was' : `${deleted.length} of the deletions were`;
   return {
-    weight: lost.length > 0 ? 75 : 58,
+    matter: lost.length > 0 ? 'loss' : 'service',
     what: say`Owners deleted ${asked} of the ${all}, and ${certified} certified, which needs a confirmation from every pod host.`,
     why: [
       ...(slowestDeletion === null ? [] : [describeDeletion(evidence, slowestDeletion)]),

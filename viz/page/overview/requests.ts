@@ -1,7 +1,8 @@
 import { counted } from '../../../formats/quantity-text.ts';
-import type { FailureGroup } from '../../data/failures.ts';
+import { findDebtRefusals, type FailureGroup } from '../../data/failures.ts';
 import { formatSpan } from '../../words/clock.ts';
 import { labelOf, reasonOf } from '../../words/outcomes.ts';
+import { MINOR_SHARE } from '../../words/ranking.ts';
 import { shortNodeName } from '../../words/sentences.ts';
 import type { ShownFault } from '../store.ts';
 import type { Evidence } from './evidence.ts';
@@ -45,7 +46,7 @@ export function requestsTopic(evidence: Evidence): Topic | null {
             say`Of ${open === 0 ? 'these' : 'the answers'}, ${abroad} ${abroad === 1 ? 'was' : 'were'} served outside the user’s home cluster.`,
           ];
     return {
-      weight: 20,
+      matter: 'latency',
       guarantees: GUARANTEES,
       what,
       why,
@@ -57,10 +58,12 @@ export function requestsTopic(evidence: Evidence): Topic | null {
     describeFailures(evidence, group, failed),
     ...(cause === null ? [] : [describeCause(evidence, group, cause)]),
   ];
+  // Refusals for debt have their own topic.
+  const refused = findDebtRefusals(failures)?.count ?? 0;
   const isAboutLoad =
     ['OVERLOADED', 'DEADLINE_EXCEEDED'].includes(group.outcome) && cause?.fault.sides === undefined;
   return {
-    weight: cause !== null ? 54 : failed >= total / 100 ? 50 : 35,
+    matter: cause !== null || (failed - refused) / total >= MINOR_SHARE ? 'service' : 'latency',
     guarantees: GUARANTEES,
     what,
     why,

@@ -1,6 +1,7 @@
 import { isMisbehaving } from '../../words/byzantine.ts';
 import { formatClock } from '../../words/clock.ts';
 import { labelOfCluster } from '../../words/sentences.ts';
+import { findShortfall } from '../../words/shortfalls.ts';
 import { describeViolation } from '../../words/violations.ts';
 import { overlaps } from '../partitions.ts';
 import type { Evidence } from './evidence.ts';
@@ -25,12 +26,14 @@ function invariantLink(name: string): Link {
 /** Explains a verdict other than `pass`. */
 export function verdictTopic(evidence: Evidence): Topic | null {
   const { header, summary, faults } = evidence;
-  if (summary === null || summary.verdict === 'pass') return null;
+  if (summary === null) return null;
+  const shortfall = findShortfall(summary);
+  if (shortfall === undefined) return null;
   const [first] = summary.breaches ?? [];
-  const opening = { view: 'map', ...(summary.verdict === 'violated' ? { options: { tab: 'events' } } : {}) };
+  const opening = { view: 'map', ...(shortfall.matter === 'invariant' && { options: { tab: 'events' } }) };
   if (first === undefined) {
-    const verdict = { text: summary.verdict, subject: VERDICT };
-    const text = summary.reasons?.[0]
+    const verdict = { text: shortfall.predicate, subject: VERDICT };
+    const text = shortfall.reason
       ?.replace(/\.$/, '')
       .replace(/, stage (?:local|cluster|federation)\b/g, '')
       .replace(/\bat (\d+) µs/g, (_, us) => `at ${formatClock(Number(us))}`);
@@ -38,9 +41,7 @@ export function verdictTopic(evidence: Evidence): Topic | null {
       text === undefined
         ? []
         : say`: ${linkNames(evidence, text, /\br\d+\b/.exec(text)?.[0], evidence.endUs)}`;
-    // An unknown verdict only means that the run was stopped early or not checked.
-    const weight = summary.verdict === 'unknown' ? 5 : 100;
-    return { weight, what: say`The verdict is ${verdict}${reason}.`, why: [], opening };
+    return { ...shortfall, what: say`The run ${verdict}${reason}.`, why: [], opening };
   }
   const { invariant, tier = 'guarantee', atUs, what } = first;
   const times = formatTimes(summary.invariants?.[invariant]?.violated ?? 1);
@@ -62,7 +63,7 @@ export function verdictTopic(evidence: Evidence): Topic | null {
   const home = evidence.violatedRequest?.cluster;
   const user = home === undefined ? '' : `, for a user in ${labelOfCluster(header, home)}`;
   return {
-    weight: 100,
+    matter: 'invariant',
     what: say`The ${kind} ${invariantLink(invariant)} was violated ${times}${isExpected ? ', as expected in a scenario that makes a node lie about its region' : ''}.`,
     why: [
       say`The first violation was at ${timeLink(atUs)}${user}: ${linkNames(evidence, describeViolation(what), first.request, atUs)}.`,
