@@ -13,6 +13,7 @@ import { writeStudyFolder } from '../sim/study/study-folder.ts';
 import { checkFolder } from '../sim/study/table-writer.ts';
 import { StudyError, type Seeds, type Variant } from '../sim/study/variant.ts';
 import { withFastMode } from '../sim/base/fast-mode.ts';
+import { shareTodaysPrices } from '../sim/study/same-today.ts';
 
 export interface VariantSource {
   /** The path of a scenario file. */
@@ -84,7 +85,10 @@ export async function runStudy(options: StudyOptions): Promise<StudyReport> {
     ],
   ] as const)
     if (!isValid) throw new StudyError(problem);
-  const variants = sources.map((source) => loadVariant(source, checks, fast, load));
+  const variants = shareTodaysPrices(
+    sources.map((source) => loadVariant(source, checks, fast, load)),
+    sources.map(({ file }) => file),
+  );
   checkGoal(variants, goal);
   if (out !== undefined) checkFolder(out);
   // Programs that keep no files should not have to load the code that draws the report.

@@ -27,6 +27,7 @@ import { printBills, printDecisions } from './decision-report.ts';
 import { isSurplus, SURPLUS_BASIS } from './surplus.ts';
 import { printParagraph, printTable } from './table.ts';
 import { counted, formatNumber } from '../../formats/quantity-text.ts';
+import type { Warning } from '../../sim/base/warnings.ts';
 
 /** The most rows of a table, and the most warnings, that the report prints. The run folder has all of them. */
 const MOST_ROWS = 12;
@@ -85,23 +86,21 @@ export function printAggregate(
 }
 
 function printMergedWarnings(result: AggregateResult): void {
-  const warnings = mergeSimilar(result.warnings);
+  const warnings = mergeSimilar(result.typedWarnings ?? []);
   if (warnings.length === 0) return;
-  printWarnings(
-    warnings.slice(0, MOST_ROWS).map((text) => ({ type: 'result', kind: 'aggregate', text })),
-    result.reasons,
-    printLine,
-  );
+  printWarnings(warnings.slice(0, MOST_ROWS), result.reasons, printLine);
   if (warnings.length > MOST_ROWS)
     printLine(`         and ${warnings.length - MOST_ROWS} more, in summary.json`);
   printLine();
 }
 
 /** Keeps one of the warnings that differ only in their figures and in the body or proposal that they concern. */
-function mergeSimilar(warnings: readonly string[]): string[] {
-  const kindOf = (text: string): string => text.replace(/^[^:]*, [^:]*:|\d[\d.,]*/g, '');
-  return groups(warnings, kindOf).map(([, [first, ...others]]) =>
-    others.length === 0 ? first : `${first} (and ${others.length} similar, in summary.json)`,
+function mergeSimilar(warnings: readonly Warning[]): Warning[] {
+  const wordingOf = ({ text }: Warning): string => text.replace(/^[^:]*, [^:]*:|\d[\d.,]*/g, '');
+  return groups(warnings, wordingOf).map(([, [first, ...others]]) =>
+    others.length === 0
+      ? first
+      : { ...first, text: `${first.text} (and ${others.length} similar, in summary.json)` },
   );
 }
 

@@ -13,6 +13,7 @@ import type { TypedSetting } from '../terminal/overrides.ts';
 import { cliExtensions } from '../terminal/extensions.ts';
 import { printError, printNote } from '../terminal/lines.ts';
 import { loadToRun } from '../terminal/load-scenario.ts';
+import { shareTodaysPrices } from '../../sim/study/same-today.ts';
 
 /** A variant before its file is loaded. */
 export interface Request {
@@ -63,6 +64,7 @@ export function loadVariants(
   onLoaded: (count: number) => void,
 ): Variant[] | null {
   const variants: Variant[] = [];
+  const files: string[] = [];
   const loaded = new Map<string, ResolvedScenario>();
   for (const { file, settings, name, design } of requests) {
     if (settings.some(({ path }) => path === 'seed'))
@@ -95,10 +97,12 @@ export function loadVariants(
       ...(scenario.swarm === undefined ? {} : { under }),
       ...(design === undefined ? {} : { designRow: design.row }),
     });
+    files.push(file);
     onLoaded(variants.length);
   }
-  if (variants[0].designRow === undefined) refuseEqualVariants(variants);
-  return variants;
+  const compared = shareTodaysPrices(variants, files);
+  if (compared[0].designRow === undefined) refuseEqualVariants(compared);
+  return compared;
 }
 
 function explainRow({ file, line, row }: NonNullable<Request['design']>): string {

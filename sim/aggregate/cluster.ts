@@ -2,7 +2,7 @@ import { isExact } from '../../core/economy/ledger/amounts.ts';
 import type { Parameters } from '../../core/schema/parameters.ts';
 import { expectBoolean } from '../extensions/guard.ts';
 import { ALL_PEERS, TARIFF_PARAMETERS } from '../scenario/aggregate/resolved-aggregate.ts';
-import { defaultEconomy } from '../scenario/economy/resolve-economy.ts';
+import { freeEconomy } from '../scenario/economy/resolve-economy.ts';
 import type { ResolvedEconomy, ResolvedTariff } from '../scenario/economy/resolved-economy.ts';
 import { NO_EFFECT } from '../scenario/governance/idle-decisions.ts';
 import type { ResolvedCluster, ResolvedNode } from '../scenario/resolved.ts';
@@ -35,14 +35,6 @@ class Work {
   buy(seller: Cluster, tokens: number): void {
     this.tokensBought.set(seller, (this.tokensBought.get(seller) ?? 0) + tokens);
   }
-}
-
-/** A cluster without an `economy` charges nothing. */
-function freeEconomy(currency: string): ResolvedEconomy {
-  const usual = defaultEconomy();
-  const blocks = [{ ...usual.tariffs[0].blocks.at(-1)!, microsPerThousand: 0 }];
-  const tariff = { ...usual.tariffs[0], name: 'free', fixedMicros: 0, lifelineRequests: 0, blocks };
-  return { ...usual, currency, tariffs: [tariff] };
 }
 
 /** One cluster's subscribers, nodes and money. A month is `beginMonth`, serving.ts, `settle`, `act` and `endMonth`. */

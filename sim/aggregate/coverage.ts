@@ -34,7 +34,7 @@ const FIELDS = {
   network: 'oneWayP95Us',
   expect: 'checks',
   models: 'name requiredMemoryBytes readTokensPerSecond writeTokensPerSecond requestUs source file moves',
-  clusters: 'name label region exports operators governance economy',
+  clusters: 'name label region exports operators governance economy today',
   'clusters.operators': 'count',
   nodes: `name cluster region types claimedTrust attestedTrust compute installedModels stockedModels wantedModels
     slots queueLimit isQueueElastic speedPpm profile accelerator gpus joinsUs leavesUs isAdmitted`,

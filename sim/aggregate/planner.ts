@@ -7,6 +7,7 @@ import { planMonth, priceSteps, respondTo, type Buyer, type Plan, type Wants } f
 import { Habit, withinLifeline, type ObservedUse, type Today } from './habit.ts';
 import type { Subject } from './hook.ts';
 import { ATTACHMENT, type Population, type Span } from './population.ts';
+import { todaysPricesOf } from '../scenario/aggregate/todays-prices.ts';
 
 /** The subscriber whose behaviour is being called. One object serves all calls, and only extensions need the id. */
 class CurrentSubscriber implements Subject {
@@ -40,11 +41,9 @@ export class Planner {
   private readonly people: Population;
 
   constructor(context: RunContext, cluster: string, economy: ResolvedEconomy, people: Population) {
-    const {
-      monthUs,
-      dayUs,
-      today: { prepaidTokens = economy.prepaidTokens, ...terms } = {},
-    } = context.settings;
+    const { scenario, settings } = context;
+    const { monthUs, dayUs } = settings;
+    const { prepaidTokens, ...terms } = todaysPricesOf(scenario, cluster);
     const today = { tariff: { ...economy.tariffs[0], ...terms }, prepaidTokens, days: monthUs / dayUs };
     this.context = context;
     this.economy = economy;

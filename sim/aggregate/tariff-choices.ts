@@ -13,6 +13,7 @@ import type { VoteRecord } from './records.ts';
 import { isAdoption } from './tariff-name.ts';
 import type { BrokenLimit, NamedTariff } from './tariff-schedule.ts';
 import type { DecidedProposal } from './voting-body.ts';
+import { todaysPricesOf } from '../scenario/aggregate/todays-prices.ts';
 
 /** A tariff's prices, in units of the currency. */
 export interface TariffPrices {
@@ -42,7 +43,7 @@ export interface TariffVote extends VoteRecord {
 export interface TariffChoice {
   readonly cluster: string;
   readonly today: TariffPrices;
-  /** The name of the tariff of month 1: `first`, or `opening` if `aggregate.today` says that today's prices differ. */
+  /** The name of the tariff of month 1: `first`, or `opening` if today's prices differ from it. */
   readonly opening: string;
   /** The scenario's other tariffs, and the adopted one. If none was adopted, the last proposed one takes its place. */
   readonly tariffs: readonly ComparedTariff[];
@@ -71,7 +72,7 @@ function listTariffVotes({ name }: Cluster, decided: readonly DecidedProposal[])
 
 /** Returns an entry for each cluster that has a tariff besides today's. */
 export function listTariffChoices(
-  { scenario, settings }: RunContext,
+  { scenario }: RunContext,
   clusters: readonly Cluster[],
   decided: readonly DecidedProposal[],
 ): TariffChoice[] {
@@ -89,7 +90,7 @@ export function listTariffChoices(
     const { economy } = cluster;
     const own = listTariffVotes(cluster, decided);
     const [first] = economy.tariffs;
-    const { prepaidTokens = economy.prepaidTokens, ...pinned } = settings.today ?? {};
+    const { prepaidTokens, ...pinned } = todaysPricesOf(scenario, cluster.name);
     const today = { ...first, ...pinned };
     const hasSamePrepaid = prepaidTokens === economy.prepaidTokens;
     const startsToday = hasSamePrepaid && JSON.stringify(pricesOf(today)) === JSON.stringify(pricesOf(first));

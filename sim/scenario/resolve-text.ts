@@ -97,22 +97,12 @@ export function resolveScenarioText(
   const [main, ...included] = applySettings(written, settings, problems);
   for (const problem of parsed.problems) problems.push(problem);
   problems.areNamesKnown = problems.list.length === 0;
-  const resolved = resolveSections(new SectionReader(main, included, problems), included, problems);
+  const resolved = resolveSections(new SectionReader(main, included, problems), source, included, problems);
   resolveExplore(source, problems);
   if (problems.list.length > 0) throw new ScenarioError(inOrder(problems, [...included, source]));
-  const noted = noteMovedBaseline(resolved!, settings);
-  const extended = extensions.length === 0 ? noted : { ...noted, extensions: problems.extensions };
+  const extended = extensions.length === 0 ? resolved! : { ...resolved!, extensions: problems.extensions };
   const seeded = seed === undefined ? extended : { ...extended, seed };
   return seeded.swarm === undefined || seeded.aggregate !== undefined ? seeded : expandSwarm(seeded);
-}
-
-/** A sweep of the first tariff would move today's prices with it, and so show no response to them. */
-function noteMovedBaseline(scenario: ResolvedScenario, settings: readonly Setting[]): ResolvedScenario {
-  const moved = settings.find(({ path }) => /(^|\.)economy\.(fixed|blocks|lifeline|prepaid)\b/.test(path));
-  const isAffected = scenario.workloads.some(({ traits }) => traits?.keepsToday);
-  if (moved === undefined || !isAffected || scenario.aggregate?.today !== undefined) return scenario;
-  const note = `${moved.path} also changes today's prices, so members do not react to it; state the real ones in aggregate.today`;
-  return { ...scenario, notes: [...(scenario.notes ?? []), note] };
 }
 
 /** Returns true if the text is a valid library for scenarios to include. Throws ScenarioError if it is an invalid one. */

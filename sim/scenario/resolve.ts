@@ -85,12 +85,14 @@ import { resolveObservers } from './resolve-observers.ts';
 import { describeDecimals } from './decimal-points.ts';
 import { MAX_ADMITTED } from '../../core/documents/documents.ts';
 import { listModelMismatches } from './models/profile-warnings.ts';
+import { FilePrices } from './aggregate/todays-prices.ts';
 
 type Operators = NonNullable<Cluster['operators']>;
 
 /** Resolves all sections. Returns null if any problem was recorded. */
 export function resolveSections(
   reader: SectionReader,
+  withoutOverrides: Source,
   included: readonly Source[],
   problems: Problems,
 ): ResolvedScenario | null {
@@ -173,7 +175,8 @@ export function resolveSections(
     resolveRollouts(items, town),
   );
   const faults = resolveFaults(reader.listed('faults', faultSchema), town);
-  const billing = describeBilling(reader.main, parameters, economies);
+  const filePrices = new FilePrices(withoutOverrides, reader.main);
+  const billing = describeBilling(filePrices, parameters, economies);
   const logged = resolveLogs(reader, series, { ...town, billing });
   // Logs with users come last, beside the tables, so that rewriting them as tables keeps every group's position.
   workloads.push(...logged.workloads.toSorted((a, b) => Number('members' in a) - Number('members' in b)));
@@ -257,7 +260,7 @@ export function resolveSections(
     ...observers,
   };
   const scenario = boards === false || problems.isAggregate ? stated : withNeededBoards(stated);
-  const aggregate = problems.isAggregate ? resolveAggregate(reader, scenario, problems) : {};
+  const aggregate = problems.isAggregate ? resolveAggregate(reader, scenario, filePrices, problems) : {};
   const { notes, decimals } = problems;
   notes.push(
     ...listProfileNotes(scenario),

@@ -5,7 +5,7 @@ import type { DetectorName } from '../../core/schema/config.ts';
 import type { Parameters } from '../../core/schema/parameters.ts';
 import type { ExtensionId, ResolvedUse } from '../extensions/definition.ts';
 import type { ResolvedMembers, ResolvedTraits } from './aggregate/resolved-members.ts';
-import type { ResolvedAggregate } from './aggregate/resolved-aggregate.ts';
+import type { ResolvedAggregate, ResolvedPrices } from './aggregate/resolved-aggregate.ts';
 import type { ResolvedAudit } from './trust/resolved-audits.ts';
 import type { ResolvedVouch } from './trust/resolved-vouches.ts';
 import type { ResolvedAgents } from './agents/resolved-agents.ts';
@@ -213,6 +213,8 @@ export interface ResolvedCluster {
   readonly governance?: ResolvedGovernance;
   /** If absent, usage is free and is not metered. */
   readonly economy?: ResolvedEconomy;
+  /** Aggregate mode: today's prices, if an override or a comparison made the first tariff differ from them. */
+  readonly today?: ResolvedPrices;
   /** The auditors that the cluster accepts. */
   readonly auditors?: readonly string[];
   /** The failure detector. Defaults to `swim`. */

@@ -73,12 +73,15 @@ export const aggregateSchema = mapField('The behaviours and assumptions of aggre
     "free (default): the rate of `users` is their demand at a price of 0. today: it is their use at today's prices, and they stay while nothing changes. Tables of members always use today.",
     ['free', 'today'],
   ).optional(),
-  today: mapField("The prices at which today's use was observed. Default: each cluster's first tariff.", {
-    fixed: todayField('fixed', 'Fixed monthly charge per account.'),
-    blocks: todayField('blocks', 'Price tiers by monthly token usage.'),
-    lifeline: todayField('lifeline', 'Free requests per day.'),
-    prepaid: todayField('prepaid', 'Tokens per month included in the fixed charge.'),
-  }).optional(),
+  today: mapField(
+    "The prices at which today's use was observed. Default: each cluster's first tariff, before any override.",
+    {
+      fixed: todayField('fixed', 'Fixed monthly charge per account.'),
+      blocks: todayField('blocks', 'Price tiers by monthly token usage.'),
+      lifeline: todayField('lifeline', 'Free requests per day.'),
+      prepaid: todayField('prepaid', 'Tokens per month included in the fixed charge.'),
+    },
+  ).optional(),
   groups: namedField(
     'The incomes, budgets and behaviours of groups, by their name in `users`, `traces` or a table of members.',
     /./,

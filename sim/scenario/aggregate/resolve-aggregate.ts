@@ -9,16 +9,17 @@ import type { ResolvedGovernance } from '../governance/resolved-governance.ts';
 import type { ResolvedScenario } from '../resolved.ts';
 import type { SectionReader } from '../sections.ts';
 import type { Billing } from '../data/usage-log.ts';
-import { checkBlocks, readTariff } from '../economy/resolve-economy.ts';
+import { checkBlocks } from '../economy/resolve-economy.ts';
 import type { ResolvedEconomy } from '../economy/resolved-economy.ts';
-import { SourcePath, type Source } from '../../../formats/source.ts';
+import { SourcePath } from '../../../formats/source.ts';
 import { MONTH_US } from '../../../formats/units.ts';
 import { aggregateSchema, type WrittenAggregate } from './aggregate-schema.ts';
 import { checkMemberAssemblies } from './resolve-assembly.ts';
 import { MAX_MONTHS, MAX_PEOPLE, type ResolvedAggregate } from './resolved-aggregate.ts';
 import { resolveBehaviour, type BehaviourKey } from './resolve-behaviour.ts';
 import { withTraits } from './resolve-traits.ts';
-import { findEverywhere, findKeys } from './written-keys.ts';
+import { findEverywhere } from './written-keys.ts';
+import { readPrices, type FilePrices } from './todays-prices.ts';
 
 /** The tally's integer arithmetic is exact up to this total weight. */
 const MAX_WEIGHT = 90_000;
@@ -35,16 +36,14 @@ function calendarOf({ billingMonthUs, billingDayUs }: Parameters): Pick<Billing,
 
 /** Tables and logs are read before the `aggregate` section is validated. */
 export function describeBilling(
-  main: Source,
+  filePrices: FilePrices,
   parameters: Parameters,
   economies: ReadonlyMap<string, ResolvedEconomy>,
 ): Billing {
-  const stated = findKeys(main, 'aggregate.today.lifeline').at(0)?.value;
   return {
     ...calendarOf(parameters),
     currency: [...economies.values()].at(0)?.currency ?? CURRENCY,
-    lifelineOf: (cluster) =>
-      typeof stated === 'number' ? stated : (economies.get(cluster)?.tariffs[0].lifelineRequests ?? 0),
+    lifelineOf: (cluster) => filePrices.lifelineOf(cluster),
   };
 }
 
@@ -52,8 +51,9 @@ export function describeBilling(
 export function resolveAggregate(
   reader: SectionReader,
   scenario: ResolvedScenario,
+  filePrices: FilePrices,
   problems: Problems,
-): Required<Pick<ResolvedScenario, 'aggregate' | 'workloads'>> {
+): Required<Pick<ResolvedScenario, 'aggregate' | 'workloads' | 'clusters'>> {
   const root = new SourcePath(reader.main, []);
   const place = root.at('aggregate');
   const written: WrittenAggregate = reader.single('aggregate', aggregateSchema)?.value ?? {};
@@ -112,12 +112,7 @@ export function resolveAggregate(
     ...(written.exit === undefined ? {} : { exit: behaviour('exit') }),
     ...(written.interest === undefined ? {} : { interestPpm: written.interest }),
     ...(written.mandate === undefined ? {} : { mandate: written.mandate }),
-    ...(today && {
-      today: {
-        ...readTariff(today),
-        ...(today.prepaid === undefined ? {} : { prepaidTokens: today.prepaid }),
-      },
-    }),
+    ...(today && { today: readPrices(today) }),
     metrics: observers('metrics', 'aggregateMetrics'),
     invariants: observers('invariants', 'aggregateInvariants'),
     ...(hardware === undefined
@@ -131,7 +126,9 @@ export function resolveAggregate(
           },
         }),
   };
-  return { aggregate, workloads: withTraits(reader.main, written, scenario, problems) };
+  const workloads = withTraits(reader.main, written, scenario, problems);
+  const clusters = filePrices.applyTo({ ...scenario, aggregate, workloads }, problems);
+  return { aggregate, workloads, clusters };
 }
 
 function checkPrices(place: SourcePath, { clusters }: ResolvedScenario, problems: Problems): void {

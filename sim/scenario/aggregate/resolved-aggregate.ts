@@ -13,6 +13,11 @@ export const ALL_PEERS = '*';
 /** The protocol parameters that limit a new tariff. Decisions can change them. */
 export const TARIFF_PARAMETERS = ['tariffRisePpm', 'tariffNoticeUs', 'lifelineRequests'] as const;
 
+/** The terms of an economy that decide a member's bill. */
+export interface ResolvedPrices extends Pick<TariffTerms, 'fixedMicros' | 'lifelineRequests' | 'blocks'> {
+  readonly prepaidTokens: number;
+}
+
 /** The calendar and the behaviours of a scenario with `fidelity: aggregate`. */
 export interface ResolvedAggregate {
   readonly months: number;
@@ -36,8 +41,8 @@ export interface ResolvedAggregate {
   readonly interestPpm?: number;
   /** The operators whose majority a council member follows. Defaults to `free`, its own opinion. */
   readonly mandate?: 'free' | 'cluster' | 'region';
-  /** The prices at which today's use was observed, where they differ from a cluster's first tariff. */
-  readonly today?: Partial<TariffTerms> & { readonly prepaidTokens?: number };
+  /** The prices at which today's use was observed, as far as the scenario states them. */
+  readonly today?: Partial<ResolvedPrices>;
   /** All aggregate metrics and invariants that the extensions define, with their parameters. */
   readonly metrics: readonly ResolvedUse[];
   readonly invariants: readonly ResolvedUse[];

@@ -35,6 +35,14 @@ export function defaultEconomy(): ResolvedEconomy {
   return { currency: CURRENCY, tariffs, prepaidTokens: PREPAID_TOKENS, people: PEOPLE, spending: [] };
 }
 
+/** Returns the economy of a cluster without an `economy` section, which charges nothing. */
+export function freeEconomy(currency: string): ResolvedEconomy {
+  const usual = defaultEconomy();
+  const blocks = [{ ...usual.tariffs[0].blocks.at(-1)!, microsPerThousand: 0 }];
+  const tariff = { ...usual.tariffs[0], name: 'free', fixedMicros: 0, lifelineRequests: 0, blocks };
+  return { ...usual, currency, tariffs: [tariff] };
+}
+
 /** Upper bound on the time for an announced tariff to reach all nodes, including clock skew. */
 const PROPAGATION_US = 10 * SECOND_US;
 

@@ -4,7 +4,7 @@ import { simulateAggregate } from '../../../sim/aggregate/simulation.ts';
 import { loadScenarioText } from '../../../sim/run/load.ts';
 import { inlineMembers } from '../../../sim/scenario/aggregate/write-members.ts';
 import type { RawScenario } from '../../../sim/scenario/raw-scenario.ts';
-import { COOP, loadCoop, LOG, runCoop, TABLE } from './member-support.ts';
+import { charging, COOP, loadCoop, LOG, runCoop, TABLE } from './member-support.ts';
 
 const HOUR_MS = 3_600_000;
 const MONTHS_PER_LOG = 730 / 720;
@@ -84,7 +84,7 @@ describe('a usage log in aggregate mode', () => {
     });
 
   it("gives each user's own use and free requests", () => {
-    const [{ members, users }] = loadCoop(OFFICE_HOURS, LOG, 'economy.lifeline=4').workloads;
+    const [{ members, users }] = loadCoop(OFFICE_HOURS, LOG, ...charging('lifeline: 4')).workloads;
     expect(users).to.equal(2);
     expect(members).to.deep.include({
       periodUs: 720 * HOUR_MS * 1_000,

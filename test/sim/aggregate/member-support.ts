@@ -26,6 +26,14 @@ export function loadCoop(data: string | Uint8Array, sections = TABLE, ...set: st
   return loadScenarioText(COOP + sections, 'coop.yaml', { settings, readData: () => data });
 }
 
+/** Returns the overrides that make some prices, e.g. `prepaid: 0`, both today's and those of the first tariff. */
+export function charging(...prices: string[]): string[] {
+  return [
+    ...prices.map((one) => `economy.${one.replace(': ', '=')}`),
+    `aggregate.today={ ${prices.join()} }`,
+  ];
+}
+
 export function runCoop(data: string, sections = TABLE, ...set: string[]) {
   return simulateAggregate(loadCoop(data, sections, ...set));
 }

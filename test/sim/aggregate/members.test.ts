@@ -2,12 +2,12 @@ import { expect } from 'chai';
 import { describeIncomes } from '../../../sim/aggregate/income-sources.ts';
 import { sumsOver } from '../../../sim/aggregate/records.ts';
 import { AggregateSimulation } from '../../../sim/aggregate/simulation.ts';
-import { csvOfMembers, loadCoop, runCoop, sampleMembers, TABLE } from './member-support.ts';
+import { charging, csvOfMembers, loadCoop, runCoop, sampleMembers, TABLE } from './member-support.ts';
 
 const MEMBERS = sampleMembers(500);
 const CSV = csvOfMembers(MEMBERS);
 const WITHOUT_INCOMES = 'members: [{ file: data.csv, columns: { income: none } }]';
-const BLOCKS = 'economy.blocks=[{ upTo: 100000, price: 0.01EUR }, { price: 0.03EUR }]';
+const BLOCKS = 'blocks: [{ upTo: 100000, price: 0.01EUR }, { price: 0.03EUR }]';
 const VOTE = '\ngovernance: { assembly: { limitsRises: false } }';
 const FIFTHS = [0, 1, 2, 3, 4].map((i) =>
   MEMBERS.toSorted((a, b) => a.income - b.income).slice(100 * i, 100 * (i + 1)),
@@ -18,7 +18,7 @@ const users = (more: string): string =>
 
 describe('a table of members', () => {
   it('gives the first bills of each income quintile, as calculated from the table', () => {
-    const { quintiles, incomes } = runCoop(CSV, TABLE, 'duration=1mo', BLOCKS, 'economy.prepaid=20000');
+    const { quintiles, incomes } = runCoop(CSV, TABLE, 'duration=1mo', ...charging(BLOCKS, 'prepaid: 20000'));
     const billOf = ({ input, output }: (typeof MEMBERS)[number]): number => {
       const metered = Math.max(0, input + output - 20_000);
       return 10 + Math.min(metered, 100_000) * 1e-5 + Math.max(0, metered - 100_000) * 3e-5;
@@ -53,7 +53,7 @@ describe('a table of members', () => {
   it('bills exactly the tokens beyond the stated lifeline, even above the budget', () => {
     const csv = `requests,input_tokens,output_tokens,lifeline_requests,lifeline_tokens,income
 90,70001,9000,40,1234,100\n7,600,77,7,677,1\n0,0,0,0,0,900\n4000,9000003,500000,20,30000,50`;
-    const set = ['economy.lifeline=20', 'economy.blocks=[{ price: 0.01EUR }]'];
+    const set = charging('lifeline: 20', 'blocks: [{ price: 0.01EUR }]');
     const simulation = new AggregateSimulation(loadCoop(csv, TABLE, ...set));
     const [{ subscribers, tariff }] = simulation.clusters;
     const bills: number[] = [];
@@ -65,7 +65,7 @@ describe('a table of members', () => {
   it('frees few more requests of a member who sends them in bursts, when the lifeline doubles', () => {
     const csv = 'requests,tokens,lifeline_requests,group\n300,300000,40,bursts\n300,300000,300,steady';
     const doubled = 'economy.tariffs={ doubled: { from: 3mo, lifeline: 40 } }';
-    const set = ['economy.lifeline=20', 'economy.blocks=[{ price: 0.01EUR }]', 'economy.people.worth=100EUR'];
+    const set = [...charging('lifeline: 20', 'blocks: [{ price: 0.01EUR }]'), 'economy.people.worth=100EUR'];
     const [bursts, steady] = runCoop(csv, TABLE + VOTE, doubled, ...set).assembly!;
     // Two days with 150 requests each.
     expect(bursts.billsBefore).to.be.closeTo(12.6, 0.001);
@@ -111,9 +111,9 @@ describe('today as the baseline', () => {
 
   for (const [name, sections, set] of [
     ['a flat fee', TABLE, []],
-    ['blocks and a lifeline', TABLE, [BLOCKS, 'economy.lifeline=3', 'economy.prepaid=20000']],
-    ['constant elasticity', TABLE, [BLOCKS, 'aggregate={ use: constant-elasticity }']],
-    ['users who opt in', FLAT, ['aggregate.baseline=today', BLOCKS]],
+    ['blocks and a lifeline', TABLE, charging(BLOCKS, 'lifeline: 3', 'prepaid: 20000')],
+    ['constant elasticity', TABLE, [...charging(BLOCKS), 'aggregate.use=constant-elasticity']],
+    ['users who opt in', FLAT, ['aggregate.baseline=today', ...charging(BLOCKS)]],
   ] as const)
     it(`keeps members and revenue within 2 % for five unchanged years, with ${name}`, () => {
       const { months, warnings } = runCoop(CSV, sections, 'duration=5y', ...set);
@@ -140,10 +140,6 @@ describe('today as the baseline', () => {
   it('applies a base rate of churn that the scenario states', () => {
     const { months } = runCoop(CSV, TABLE, 'aggregate={ churn: { name: dissatisfaction, base: 5% } }');
     expect(months[0].left).to.be.within(12, 40);
-  });
-
-  it("notes that an override of the first tariff moves today's prices", () => {
-    expect(loadCoop(CSV, TABLE, 'economy.fixed=12EUR').notes!.join()).to.match(/also changes today's prices/);
   });
 
   it('warns if members would leave although nothing changes', () => {
