@@ -3,7 +3,9 @@ import { availableParallelism, tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { withChecks, type Checks } from '../sim/checks/suspensions.ts';
 import { loadScenario, type LoadOptions } from '../sim/run/load.ts';
+import type { Setting } from '../sim/scenario/settings.ts';
 import { analyse, type AnalysisOptions } from '../sim/study/analysis.ts';
+import { listCommonTimes } from '../sim/study/common-times.ts';
 import { runOnThreads } from '../sim/study/pool.ts';
 import { DEFAULT_MAX_SEEDS } from '../sim/study/precision.ts';
 import { reportStudy, type StudyReport } from '../sim/study/report.ts';
@@ -85,8 +87,12 @@ export async function runStudy(options: StudyOptions): Promise<StudyReport> {
     ],
   ] as const)
     if (!isValid) throw new StudyError(problem);
+  const written = sources.map((source) => loadVariant(source, [], checks, fast, load));
+  const timed = listCommonTimes(written).map((times, i) =>
+    times.length === 0 ? written[i] : loadVariant(sources[i], times, checks, fast, load),
+  );
   const variants = shareTodaysPrices(
-    sources.map((source) => loadVariant(source, checks, fast, load)),
+    timed,
     sources.map(({ file }) => file),
   );
   checkGoal(variants, goal);
@@ -109,13 +115,14 @@ export async function runStudy(options: StudyOptions): Promise<StudyReport> {
 
 function loadVariant(
   { file, set = {}, name }: VariantSource,
+  times: readonly Setting[],
   checks: Checks,
   isFast: boolean,
   options: LoadOptions,
 ): Variant {
   if ('seed' in set) throw new StudyError('setting the seed has no effect in a study; use the option seeds');
   const entries = Object.entries(set);
-  const settings = entries.map(([path, value]) => ({ path, value }));
+  const settings = [...entries.map(([path, value]) => ({ path, value })), ...times];
   const texts = entries.map(([path, value]) => [
     path,
     typeof value === 'string' ? value : JSON.stringify(value),

@@ -103,8 +103,8 @@ function* simulateEach(
     }
     if (scenario.aggregate === undefined) renameSync(timeline, join(folder, `${run}.timeline.json`));
     writeFileSync(join(folder, `${run}.graphml`), graphmlOf(scenario));
-    for (const warning of part.warnings ?? [])
-      if (scenario.notes?.includes(warning) !== true) printError(`warning: ${name}: ${warning}`);
+    for (const { type, text } of part.warnings ?? [])
+      if (scenario.notes?.includes(text) !== true) printError(`${type}: ${name}: ${text}`);
     results.push([compactResultOf(part)]);
     yield { label: { name, settings: {} }, tables: part.tables };
   }

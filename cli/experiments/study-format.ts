@@ -1,5 +1,5 @@
 /** Formats estimates for the terminal. */
-import type { Difference } from '../../sim/study/analysis.ts';
+import type { Difference, VariantAnalysis } from '../../sim/study/analysis.ts';
 import type { Estimate } from '../../sim/study/statistics.ts';
 import { formatNumber } from '../../formats/quantity-text.ts';
 
@@ -9,6 +9,12 @@ export const ALIKE = 'alike';
 export function formatEstimate(estimate: Estimate | null): [string, string] {
   if (estimate === null) return ['–', ''];
   return formatSmall(estimate) ?? [formatValue(estimate.mean), formatInterval(estimate)];
+}
+
+/** Like `formatEstimate`, for a variant's mean. An invalid one is marked, and gets no interval. */
+export function formatMeasure({ measures, isInvalid }: VariantAnalysis, metric: string): [string, string] {
+  const [mean, interval] = formatEstimate(measures[metric]);
+  return [mean, isInvalid ? 'invalid' : interval];
 }
 
 /** Like `formatEstimate`, with a sign, and a star if the difference is significant. */

@@ -5,7 +5,7 @@ import type { RunLabel } from '../../sim/study/variant.ts';
 import type { Factor } from '../../viz/figures/study-data.ts';
 import { valueOf } from '../../viz/study/labels.ts';
 import { alignColumns, COLUMNS } from '../terminal/lines.ts';
-import { formatDifference, formatEstimate } from './study-format.ts';
+import { formatDifference, formatMeasure } from './study-format.ts';
 import type { MarkOf } from './study-shifts.ts';
 
 export interface Table {
@@ -34,7 +34,7 @@ export function tabulateGrid(
   const names = ['', first, ...later, '', ...later.map((label) => `${label} − ${first}`)];
   const columns = across.levels.map(({ value, label }) => {
     const indexes = [...variants.keys()].filter((i) => valueOf(variants[i], across.path) === value);
-    const means = indexes.map((i) => formatEstimate(analysis.variants[i].measures[metric.name]));
+    const means = indexes.map((i) => formatMeasure(analysis.variants[i], metric.name));
     const differences = indexes.slice(1).map((i) => {
       const [size, interval] = formatDifference(analysis.variants[i].differences[metric.name]);
       return [size, (interval + markOf(metric, i)).trimEnd()];

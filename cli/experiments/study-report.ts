@@ -14,7 +14,7 @@ import { findHeadline } from '../../viz/study/headline.ts';
 import { findFactors, labelVariant, valueOf } from '../../viz/study/labels.ts';
 import { alignColumns, COLUMNS, printLine } from '../terminal/lines.ts';
 import { isSurplus, SURPLUS_BASIS } from '../aggregate/surplus.ts';
-import { ALIKE, formatDifference, formatEstimate, formatValue } from './study-format.ts';
+import { ALIKE, formatDifference, formatMeasure, formatValue } from './study-format.ts';
 import { isGrid, tabulateGrid, type Table } from './study-grid.ts';
 import { markShifts, type MarkOf } from './study-shifts.ts';
 import { listWarnings } from './study-warnings.ts';
@@ -109,9 +109,9 @@ function printOpening(report: StudyReport, analysis: Analysis, grid?: readonly F
   printLine(`\n${text}`);
   for (const answer of answers) printLine(`  ${answer.replaceAll('\u00a0', '')}`);
   if (remarks.length > 0) printLine(remarks.join(' '));
-  const warnings = [...describeWarnings(variants, nameOf), ...analysis.warnings];
+  const warnings = describeWarnings(report, nameOf);
   if (warnings.length > 0) printLine();
-  for (const warning of warnings) printLine(`warning: ${warning}`);
+  for (const warning of warnings) printLine(`${warning.type}: ${warning.text}`);
   return [metric, ...cited].map((i) => analysis.metrics[i]);
 }
 
@@ -143,11 +143,11 @@ function explainNotation(cells: readonly string[], analysis: Analysis, shown: re
   return notes;
 }
 
-function singleReport({ variants: [{ measures }] }: Analysis, metrics: readonly Metric[]): Report {
+function singleReport({ variants: [variant] }: Analysis, metrics: readonly Metric[]): Report {
   const rows = metrics.map((metric) => {
-    const estimate = measures[metric.name]!;
+    const estimate = variant.measures[metric.name]!;
     const spread = estimate.isAlike ? '' : `${formatValue(estimate.least)} – ${formatValue(estimate.most)}`;
-    return [labelOf(metric), ...formatEstimate(estimate), spread];
+    return [labelOf(metric), ...formatMeasure(variant, metric.name), spread];
   });
   return [[{ rows: [['', 'mean', '', 'min – max'], ...rows] }], []];
 }
@@ -163,23 +163,27 @@ function pairReport(
     const [size, interval] = formatDifference(analysis.variants[1].differences[metric.name] ?? null);
     return [
       labelOf(metric),
-      ...analysis.variants.map(({ measures }) => formatEstimate(measures[metric.name])[0]),
+      ...analysis.variants.map((variant) => formatMeasure(variant, metric.name)[0]),
       size,
       interval + markOf(metric, 1).padEnd(markWidth),
     ];
   });
   const legend = variants.map((variant, i) => `${'AB'[i]}  ${describeVariant(variant)}`);
-  return [[{ rows: [['', 'A', 'B', 'B − A', ''], ...rows] }], legend];
+  const names = analysis.variants.map(({ isInvalid }, i) => `${'AB'[i]}${isInvalid ? ' (invalid)' : ''}`);
+  return [[{ rows: [['', ...names, 'B − A', ''], ...rows] }], legend];
 }
 
 /** Summarises how the rows' means vary, because a design can have thousands of rows. */
 function designReport({ variants }: Analysis, metrics: readonly Metric[], markOf: MarkOf): Report {
   const rows = metrics.map((metric) => {
     const sorted = variants
-      .flatMap(({ measures }, i) =>
-        measures[metric.name] === null ? [] : [{ row: i + 1, mean: measures[metric.name]!.mean }],
+      .flatMap(({ measures, isInvalid }, i) =>
+        isInvalid || measures[metric.name] === null
+          ? []
+          : [{ row: i + 1, mean: measures[metric.name]!.mean }],
       )
       .sort((left, right) => left.mean - right.mean);
+    if (sorted.length === 0) return [labelOf(metric), '–', '–', '', '–', ''];
     const least = sorted[0];
     const most = sorted.at(-1)!;
     const rowOf = ({ row }: typeof least): string => (least.mean === most.mean ? '' : String(row));
@@ -285,9 +289,9 @@ function sideBySide(
   markOf: MarkOf,
   { heading, labels }: RowNames,
 ): Rows {
-  const means = variants.map(({ measures }, i) => [
+  const means = variants.map((variant, i) => [
     labels[i],
-    ...metrics.flatMap(({ name }) => formatEstimate(measures[name])),
+    ...metrics.flatMap(({ name }) => formatMeasure(variant, name)),
   ]);
   const differences = variants.flatMap(({ base, differences }, i) => {
     if (base === i) return [];

@@ -3,6 +3,7 @@ import { monthOf, startOfMonth } from '../../core/economy/billing/calendar.ts';
 import { WALL_EPOCH_US } from '../../sim/base/clocks.ts';
 import { describeExpectations, listUnchecked } from '../../sim/run/expectations.ts';
 import type { Analysis } from '../../sim/study/analysis.ts';
+import { describeChosenTimes } from '../../sim/study/common-times.ts';
 import { countChangedDecisions } from '../../sim/study/decision-hashes.ts';
 import type { Precision } from '../../sim/study/precision.ts';
 import type { StudyOutcome } from '../../sim/study/report.ts';
@@ -20,6 +21,7 @@ export function listWarnings(study: StudyOutcome, analysis: Analysis): string[] 
     ? [{ which: '', runs: [...new Set(results.flat())] }]
     : results.map((runs, i) => ({ which: variants.length === 1 ? '' : ` of ${variants[i].name}`, runs }));
   return [
+    ...describeChosenTimes(variants),
     ...analysis.caveats,
     ...describeChecks(variants),
     ...new Set(variants.flatMap(({ scenario }) => describePieces(reportPieces(scenario)))),
@@ -74,7 +76,8 @@ export function describePrecision({ metric, width, seeds, widest, isReached }: P
 /** Warns if variants have identical decisions and metrics. Message counts are noisy, so they only need to agree within error. */
 function describeEqualOutcomes({ variants, results }: StudyOutcome, analysis: Analysis): string[] {
   const twins = variants.filter((_, i) => {
-    const { base, differences } = analysis.variants[i];
+    const { base, isInvalid, differences } = analysis.variants[i];
+    if (isInvalid || analysis.variants[base].isInvalid) return false;
     if (base === i || !results[i].some(Boolean) || results[base][0] === results[i][0]) return false;
     if (countChangedDecisions(results[base], results[i]) !== undefined) return false;
     return analysis.metrics.every((metric) =>
@@ -112,7 +115,11 @@ function describePartialMonth({
 
 function describeVerdicts(runs: readonly CompactResult[], which: string): string[] {
   const vacuous = runs.filter(({ verdict }) => verdict === 'vacuous');
-  const failed = runs.filter(({ verdict }) => verdict !== 'pass' && verdict !== 'vacuous');
+  // The opening already gives the reasons of invalid runs.
+  const failed = runs.filter(
+    ({ verdict, reason, warnings = [] }) =>
+      verdict !== 'pass' && verdict !== 'vacuous' && !warnings.some(({ text }) => text === reason),
+  );
   const seeds = [...new Set(failed.map(({ seed }) => seed))];
   return [
     ...(vacuous.length === 0

@@ -175,7 +175,8 @@ async function conclude(runs: Study, failure: Failure, options: StudyOptions): P
     );
   if (failureCode !== null || !isWritten) return failureCode ?? USAGE;
   if (done < total) return EXIT_CODES.unknown;
-  return worstOf(runs) || (precision?.isReached === false ? EXIT_CODES.unknown : 0);
+  const isOpen = precision?.isReached === false || analysis.variants.some(({ isInvalid }) => isInvalid);
+  return worstOf(runs) || (isOpen ? EXIT_CODES.unknown : 0);
 }
 
 /** Writes the tables and returns true, or prints the cause and returns false. */
@@ -226,7 +227,7 @@ export function reportFailure(error: unknown): number {
   return USAGE;
 }
 
-/** A single scenario exits with its worst verdict. A comparison exits with 0, because variants may be meant to fail. */
+/** A single scenario exits with its worst verdict. A comparison ignores verdicts, because variants may be meant to fail. */
 function worstOf(runs: Study): number {
   if (runs.variants.length > 1) return 0;
   return runs.resultsOf(0).reduce((worst, run) => Math.max(worst, EXIT_CODES[run!.verdict as Verdict]), 0);

@@ -6,7 +6,8 @@ import { loadScenario } from '../../sim/run/load.ts';
 import { decodeCsv } from '../../formats/csv/csv.ts';
 import { DataError } from '../../formats/csv/data-error.ts';
 import type { ResolvedScenario } from '../../sim/scenario/resolved.ts';
-import type { Choice } from '../../sim/scenario/settings.ts';
+import type { Choice, Setting } from '../../sim/scenario/settings.ts';
+import { listCommonTimes } from '../../sim/study/common-times.ts';
 import { readDesign } from '../../sim/study/design.ts';
 import { findOriginals, StudyError, type Variant } from '../../sim/study/variant.ts';
 import type { TypedSetting } from '../terminal/overrides.ts';
@@ -63,46 +64,64 @@ export function loadVariants(
   mode: ModeOptions,
   onLoaded: (count: number) => void,
 ): Variant[] | null {
+  const all = [...requests];
+  const loaded = new Map<string, ResolvedScenario | null>();
   const variants: Variant[] = [];
-  const files: string[] = [];
-  const loaded = new Map<string, ResolvedScenario>();
-  for (const { file, settings, name, design } of requests) {
-    if (settings.some(({ path }) => path === 'seed'))
-      throw new StudyError('--set seed has no effect in a study; use --seeds');
-    const texts = Object.fromEntries(settings.map(({ path, text }) => [path, text]));
-    const key = JSON.stringify([file, texts]);
-    if (!loaded.has(key)) {
-      const written = loadToRun(file, undefined, settings);
-      if (written === null && design !== undefined) printError(explainRow(design));
-      const scenario = written && applyMode(written, mode);
-      if (scenario === null) return null;
-      loaded.set(key, scenario);
-    }
-    const scenario = loaded.get(key)!;
-    // A scenario with random faults is reloaded for each seed, so that each run equals the one from `run --seed`.
-    const under = (seed: number): ResolvedScenario =>
-      applyMode(
-        loadScenario(file, {
-          seed,
-          settings,
-          extensions: cliExtensions(),
-          allowOutsideData: allowsOutsideData(),
-        }),
-        mode,
-      )!;
-    variants.push({
-      name: name ?? scenario.name,
-      settings: texts,
-      scenario,
-      ...(scenario.swarm === undefined ? {} : { under }),
-      ...(design === undefined ? {} : { designRow: design.row }),
-    });
-    files.push(file);
-    onLoaded(variants.length);
+  for (const request of all) {
+    const variant = loadVariant(request, [], mode, loaded);
+    if (variant === null) return null;
+    onLoaded(variants.push(variant));
   }
-  const compared = shareTodaysPrices(variants, files);
+  for (const [i, times] of listCommonTimes(variants).entries()) {
+    const variant = times.length === 0 ? variants[i] : loadVariant(all[i], times, mode, loaded);
+    if (variant === null) return null;
+    variants[i] = variant;
+  }
+  const compared = shareTodaysPrices(
+    variants,
+    all.map(({ file }) => file),
+  );
   if (compared[0].designRow === undefined) refuseEqualVariants(compared);
   return compared;
+}
+
+/** `times` are further settings, which do not label the variant. `loaded` caches the scenarios of repeated requests. */
+function loadVariant(
+  { file, settings: typed, name, design }: Request,
+  times: readonly Setting[],
+  mode: ModeOptions,
+  loaded: Map<string, ResolvedScenario | null>,
+): Variant | null {
+  if (typed.some(({ path }) => path === 'seed'))
+    throw new StudyError('--set seed has no effect in a study; use --seeds');
+  const texts = Object.fromEntries(typed.map(({ path, text }) => [path, text]));
+  const settings = [...typed, ...times];
+  const key = JSON.stringify([file, texts, times]);
+  if (!loaded.has(key)) {
+    const written = loadToRun(file, undefined, settings);
+    if (written === null && design !== undefined) printError(explainRow(design));
+    loaded.set(key, written && applyMode(written, mode));
+  }
+  const scenario = loaded.get(key) ?? null;
+  if (scenario === null) return null;
+  // A scenario with random faults is reloaded for each seed, so that each run equals the one from `run --seed`.
+  const under = (seed: number): ResolvedScenario =>
+    applyMode(
+      loadScenario(file, {
+        seed,
+        settings,
+        extensions: cliExtensions(),
+        allowOutsideData: allowsOutsideData(),
+      }),
+      mode,
+    )!;
+  return {
+    name: name ?? scenario.name,
+    settings: texts,
+    scenario,
+    ...(scenario.swarm === undefined ? {} : { under }),
+    ...(design === undefined ? {} : { designRow: design.row }),
+  };
 }
 
 function explainRow({ file, line, row }: NonNullable<Request['design']>): string {

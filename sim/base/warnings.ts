@@ -1,4 +1,5 @@
 /** The remarks that a run makes about itself. The type of each says what it means for the figures. */
+import type { LengthAdvice } from './run-times.ts';
 
 /**
  * - `note`: an assumption, an estimate, or input that cannot change the figures.
@@ -12,6 +13,8 @@ export interface Warning {
   /** A stable name for the cause, e.g. `too-short`. */
   readonly kind: string;
   readonly text: string;
+  /** Times that are long enough. Present if the kind is `too-short`. */
+  readonly advice?: LengthAdvice;
 }
 
 interface Judged<V> {

@@ -5,7 +5,6 @@ import { isCutOff, willExceedStreamLimit } from '../base/open-requests.ts';
 import type { ContextLimit, ContextLimitHit } from '../devices/context-limit.ts';
 import type { Warning } from '../base/warnings.ts';
 import type { World } from '../world/world.ts';
-import { WARNING_OPENINGS } from './warning-kinds.ts';
 
 const REMEDIES: Readonly<Record<ContextLimit['key'], string>> = {
   contextLimit: 'Raise contextLimit if the model supports a longer context',
@@ -18,7 +17,7 @@ export function listLimitWarnings(world: World): Warning[] {
 }
 
 function describeHit({ effect, cluster, key, tokens }: ContextLimitHit): Warning {
-  const opening = `${WARNING_OPENINGS[effect]} in ${cluster}: ${key} allows ${tokens} tokens for a prompt and its answer`;
+  const opening = `${effect === 'answers-cut' ? 'answers were cut short' : 'prompts were refused'} in ${cluster}: ${key} allows ${tokens} tokens for a prompt and its answer`;
   const text =
     effect === 'answers-cut'
       ? `${opening}. Cut answers count as successes and take less time, so the service looks too good. ${REMEDIES[key]}; otherwise shorten the prompts or set maxTokens`
@@ -32,6 +31,6 @@ function listStreamWarnings({ scenario, serving, users, nowUs }: World): Warning
     .some((request) => isCutOff(request, scenario) && willExceedStreamLimit(request, nowUs));
   if (!serving.hasExpiredStreams && !isExpected) return [];
   const qualifier = serving.hasExpiredStreams ? '' : ', or would have if the run had continued';
-  const text = `${WARNING_OPENINGS['stream-limit']}${qualifier}: the protocol ends a stream with DEADLINE_EXCEEDED ${MAX_STREAM_US / MINUTE_US} minutes after its first token, and no setting changes that. Shorten the answers with maxTokens, or use faster servers. More servers help only if an idle one can finish an answer in that time`;
+  const text = `streams failed at the time limit${qualifier}: the protocol ends a stream with DEADLINE_EXCEEDED ${MAX_STREAM_US / MINUTE_US} minutes after its first token, and no setting changes that. Shorten the answers with maxTokens, or use faster servers. More servers help only if an idle one can finish an answer in that time`;
   return [{ type: 'result', kind: 'stream-limit', text }];
 }

@@ -2,7 +2,6 @@
 import { percentOf } from '../base/serving-counters.ts';
 import type { Warning } from '../base/warnings.ts';
 import type { World } from '../world/world.ts';
-import { WARNING_OPENINGS } from './warning-kinds.ts';
 
 /** Shorter waits come from rare bursts, and hardly change the results. */
 const MAX_WAIT_PERCENT = 1;
@@ -17,6 +16,6 @@ export function listMemoryWarnings({ scenario, serving }: World): Warning[] {
   return limited.map(({ name }) => ({
     type: 'result',
     kind: 'memory',
-    text: `${WARNING_OPENINGS.memory} in ${name}: requests spent over ${MAX_WAIT_PERCENT}% of their time on its servers waiting for room in the KV cache (see the metric "memory wait"). Add servers, or raise kvCapacity by quantising the model or its cache, or by giving each server more GPUs. A server that computes too slowly also fills its memory, so sweep kvCapacity to see whether more room helps`,
+    text: `memory was a limit in ${name}: requests spent over ${MAX_WAIT_PERCENT}% of their time on its servers waiting for room in the KV cache (see the metric "memory wait"). Add servers, or raise kvCapacity by quantising the model or its cache, or by giving each server more GPUs. A server that computes too slowly also fills its memory, so sweep kvCapacity to see whether more room helps`,
   }));
 }

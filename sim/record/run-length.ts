@@ -1,16 +1,24 @@
 /** Warns if a run or its warm-up is too short for its answers, and advises times that are long enough. */
-import { MINUTE_US, SECOND_US } from '../../core/kernel/time.ts';
 import { MAX_STREAM_US } from '../../core/schema/request-spec.ts';
-import { formatDuration } from '../../formats/units.ts';
 import { Distribution } from '../base/distribution.ts';
 import { isCutOff, projectEndUs } from '../base/open-requests.ts';
+import {
+  allowedAnswerUs,
+  AMPLE,
+  ANSWER_QUANTILE,
+  describeAdvice,
+  marginUnitUs,
+  roundAnswerUs,
+  roundUp,
+  unitFor,
+  type LengthAdvice,
+} from '../base/run-times.ts';
 import { objectiveOf } from '../base/token-timings.ts';
 import { isTraced } from '../base/trace-rows.ts';
 import type { Warning } from '../base/warnings.ts';
 import { REST_US } from '../scenario/places/workload-context.ts';
 import type { ResolvedScenario } from '../scenario/resolved.ts';
 import type { World } from '../world/world.ts';
-import { WARNING_OPENINGS } from './warning-kinds.ts';
 
 /** The share of the requests that may be cut off, and of the measured time in which the load may still build up. */
 const TOLERATED_SHARE = 0.01;
@@ -18,11 +26,9 @@ const TOLERATED_SHARE = 0.01;
 const TOLERATED_COLD_SHARE = 0.1;
 /** The shortest measured time that gives no warning, in answer times. */
 const MIN_MEASURED = 2;
-/** The advised times, in answer times. They far exceed the limits above, because answers slow down as the load builds up. */
-const ADVISED = { warmUp: 4, measured: 6, rest: 4 } as const;
 
-/** Answer times are rounded up to these, so that the runs of a study give few different warnings. */
-const STEPS_US = [1, 2, 5, 10, 20, 30, 60, 120, 180, 300].map((seconds) => seconds * SECOND_US);
+const OVERLOADED =
+  'answers are slower than the objective allows, and the load was still building up when measuring began, so a longer run may look worse still';
 
 export function listLengthWarnings(world: World): Warning[] {
   const { scenario, users, nowUs } = world;
@@ -33,17 +39,24 @@ export function listLengthWarnings(world: World): Warning[] {
   const answerUs = Math.min(estimateAnswerUs(world), longestAnswerUs(scenario));
   const isLoadLow = lacksSteadyLoad(scenario, answerUs);
   if (!isEndEarly && !isLoadLow) return [];
-  const stepUs = STEPS_US.find((one) => one >= answerUs) ?? roundUp(answerUs, 5 * MINUTE_US);
-  const effects = [
-    ...(isLoadLow ? ['the load has too little time to build up, so the service may look too good'] : []),
-    ...(isEndEarly
-      ? ['requests are still open at the end, so shares are estimates, and latencies omit them']
-      : []),
-  ];
-  const text =
-    `${WARNING_OPENINGS['too-short']} for answers that take up to about ${formatTime(stepUs)}: ${effects.join('; ')}. ` +
-    adviseTimes(scenario, stepUs, isLoadLow, isEndEarly);
-  return [{ type: 'invalid', kind: 'too-short', text }];
+  if (!isEndEarly && isTooSlow(scenario, answerUs))
+    return [{ type: 'result', kind: 'overloaded', text: OVERLOADED }];
+  const advice = adviseTimes(scenario, roundAnswerUs(answerUs), isLoadLow, isEndEarly);
+  return [{ type: 'invalid', kind: 'too-short', text: describeAdvice(advice), advice }];
+}
+
+/**
+ * Returns true if the times would suffice for answers that meet the objective, but the answers are slower. An overloaded
+ * service has no steady load that a longer warm-up could reach, and it misses the objective in any case.
+ */
+function isTooSlow(scenario: ResolvedScenario, answerUs: number): boolean {
+  const allowedUs = scenario.workloads.reduce((most, workload, i) => {
+    const objective = objectiveOf(scenario, i);
+    if (objective === undefined) return Infinity;
+    const isStreamed = (workload.streaming?.streamedPpm ?? 0) > 0;
+    return Math.max(most, allowedAnswerUs({ ...workload, isStreamed }, objective));
+  }, 0);
+  return answerUs > allowedUs && !lacksSteadyLoad(scenario, allowedUs);
 }
 
 /** Returns the 95th percentile of the answer times, with estimates for the open requests. */
@@ -52,7 +65,7 @@ function estimateAnswerUs({ users, nowUs }: World): number {
   timesUs.merge(users.totals.answerUs);
   for (const request of users.openRequests())
     timesUs.add(Math.max(nowUs, projectEndUs(request) ?? nowUs) - (request.firstTokenUs ?? request.askedUs));
-  return timesUs.quantile(0.95) ?? 0;
+  return timesUs.quantile(ANSWER_QUANTILE) ?? 0;
 }
 
 function longestDeadlineUs({ workloads }: ResolvedScenario): number {
@@ -91,36 +104,28 @@ function adviseTimes(
   stepUs: number,
   isLoadLow: boolean,
   isEndEarly: boolean,
-): string {
+): LengthAdvice {
   const { workloads, durationUs } = scenario;
-  // Answers near the limit cannot slow down much more, so they need a smaller margin.
-  const answerUs = Math.min(stepUs, longestAnswerUs(scenario) / 2);
-  const unitUs = answerUs < 20 * SECOND_US ? 10 * SECOND_US : MINUTE_US;
+  const answerUs = marginUnitUs(stepUs, longestDeadlineUs(scenario));
+  const unitUs = unitFor(answerUs);
   const given = windowOf(scenario);
-  const warmUpUs = roundUp(Math.max(given.measuredUs, given.fromUs + ADVISED.warmUp * answerUs), unitUs);
-  const spanUs = Math.max(given.untilUs - given.measuredUs, ADVISED.measured * answerUs);
+  const warmUpUs = roundUp(Math.max(given.measuredUs, given.fromUs + AMPLE.warmUp * answerUs), unitUs);
+  const spanUs = Math.max(given.untilUs - given.measuredUs, AMPLE.measured * answerUs);
   const untilUs = isLoadLow ? roundUp(warmUpUs + spanUs, unitUs) : given.untilUs;
   const hasStreams = workloads.some(({ streaming }) => (streaming?.streamedPpm ?? 0) > 0);
-  const streamUs = hasStreams ? Math.min(MAX_STREAM_US, ADVISED.rest * answerUs) : 0;
+  const streamUs = hasStreams ? Math.min(MAX_STREAM_US, AMPLE.rest * answerUs) : 0;
   // Retries can outlast the deadline, so a rest that proved too short always grows.
   const restUs = Math.max(
     (isEndEarly ? 2 : 1) * (durationUs - given.untilUs),
     longestDeadlineUs(scenario) + streamUs + REST_US,
   );
-  const warmUp = isLoadLow ? `"warmUp: ${formatTime(warmUpUs)}" and ` : '';
-  const duration = `"duration: ${formatTime(roundUp(untilUs + restUs, unitUs))}"`;
-  const hasTraces = workloads.some(isTraced);
   const last = workloads.some((one) => one.untilUs < given.untilUs) ? 'last ' : '';
-  const until = `give the ${last}${hasTraces ? 'traces' : 'users'} "until: ${formatTime(untilUs)}"`;
-  return `Set ${warmUp}${duration}, and ${until}${hasTraces && isLoadLow ? ' and rows for that time' : ''}`;
-}
-
-function roundUp(us: number, unitUs: number): number {
-  return Math.ceil(us / unitUs) * unitUs;
-}
-
-/** Avoids fractions such as 2.55h. */
-export function formatTime(us: number): string {
-  if (us % MINUTE_US === 0) return `${us / MINUTE_US}min`;
-  return us % SECOND_US === 0 ? `${us / SECOND_US}s` : formatDuration(us);
+  return {
+    answerUs: stepUs,
+    ...(isLoadLow && { warmUpUs }),
+    untilUs,
+    durationUs: roundUp(untilUs + restUs, unitUs),
+    isEndEarly,
+    senders: `${last}${workloads.some(isTraced) ? 'traces' : 'users'}`,
+  };
 }

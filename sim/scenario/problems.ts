@@ -10,6 +10,8 @@ export class Problems extends FileProblems {
   isAggregate = false;
   /** Remarks that do not make the scenario invalid. They become the `notes` of the resolved scenario. */
   readonly notes: string[] = [];
+  /** The notes which say that only a part of a trace is replayed. */
+  readonly excerptNotes = new Set<string>();
   /** Ambiguous numbers that were read as decimals, e.g. `1.250ms`. */
   readonly decimals = new Set<string>();
   /** Reads the data files that the scenario names. */

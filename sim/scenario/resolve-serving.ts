@@ -3,10 +3,10 @@ import { groupBy } from '../base/group-by.ts';
 import { objectiveSchema } from './base/serving-schema.ts';
 import type { Problems } from './problems.ts';
 import type { ResolvedScenario, ResolvedWorkload } from './resolved.ts';
-import { scenarioSchema, type Cluster } from './schema.ts';
+import type { Cluster } from './schema.ts';
 import { resolveLimits } from './places/resolve-group.ts';
 import { formatDuration } from '../../formats/units.ts';
-import type { SectionEntries, SectionReader } from './sections.ts';
+import type { Item, SectionEntries, SectionReader } from './sections.ts';
 
 export function resolveObjective(
   reader: SectionReader,
@@ -17,11 +17,10 @@ export function resolveObjective(
 }
 
 export function resolveWarmUp(
-  reader: SectionReader,
+  item: Item<number | undefined> | null,
   workloads: readonly ResolvedWorkload[],
   problems: Problems,
 ): Pick<ResolvedScenario, 'warmUpUs'> {
-  const item = reader.single('warmUp', scenarioSchema.shape.warmUp);
   if (!item?.value || problems.list.length > 0) return {};
   const lastUs = workloads.reduce((most, { untilUs }) => Math.max(most, untilUs), 0);
   if (item.value >= lastUs)

@@ -19,11 +19,15 @@ import {
   DEADLINE_US,
 } from './places/workload-context.ts';
 
-const FROM_US = 10_000_000;
+export const FROM_US = 10_000_000;
 const BYTES_PER_TOKEN = 4;
 const CANCEL_WITHIN_US = 5_000_000;
 
-export function resolveUsers({ place, value }: Item<Users>, town: WorkloadContext): ResolvedWorkload[] {
+export function resolveUsers(
+  { place, value }: Item<Users>,
+  town: WorkloadContext,
+  defaultUntilUs?: number,
+): ResolvedWorkload[] {
   if (value === null) return [];
   const { problems, clusters, demands, durationUs } = town;
   const names = resolvePlaces(value.in, place.at('in'), clusters, problems);
@@ -33,7 +37,7 @@ export function resolveUsers({ place, value }: Item<Users>, town: WorkloadContex
   const deadlineUs = value.deadline ?? DEADLINE_US;
   checkDeadline(deadlineUs, place, town);
   const fromUs = value.from ?? FROM_US;
-  const untilUs = value.until ?? usersStopUs(durationUs, deadlineUs);
+  const untilUs = value.until ?? defaultUntilUs ?? usersStopUs(durationUs, deadlineUs);
   checkTimes(place, value, fromUs, untilUs, durationUs, problems);
   const group = resolveGroup(value, place, town);
   if (value.rate === undefined && value.think === undefined)

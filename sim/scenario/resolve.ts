@@ -81,6 +81,7 @@ import { SectionReader, type SectionEntries } from './sections.ts';
 import { swarmSchema } from './adversaries/swarm-schema.ts';
 import { SourcePath, problemOfFile, type Source } from '../../formats/source.ts';
 import { resolveClusterPolicies } from './places/cluster-policies.ts';
+import { resolveTimes } from './resolve-times.ts';
 import { resolveObservers } from './resolve-observers.ts';
 import { describeDecimals } from './decimal-points.ts';
 import { MAX_ADMITTED } from '../../core/documents/documents.ts';
@@ -102,9 +103,7 @@ export function resolveSections(
   const name = reader.required('scenario', shape.scenario);
   const about = reader.required('about', shape.about);
   const seed = reader.required('seed', shape.seed);
-  const duration = reader.required('duration', shape.duration);
   problems.isAggregate = reader.required('fidelity', shape.fidelity) === 'aggregate';
-  if (!problems.isAggregate) checkMessageLevel(reader.main, duration, problems);
   const start = reader.required('start', shape.start);
   const startsWithinUs = reader.required('startsWithin', shape.startsWithin) ?? 0;
   const boards = reader.required('boards', shape.boards);
@@ -117,6 +116,12 @@ export function resolveSections(
   const series = reader.named('series', seriesSchema, NAME, 'lower-case letters, digits and hyphens');
   problems.data.seriesNames = new Set(series.keys());
   const { regions, roundTrips, models, demands, profiles, templates, insideUs } = readLibrary(reader);
+  const users = reader.listed('users', usersSchema);
+  const objective = resolveObjective(reader, problems);
+  const times = resolveTimes(reader, { users, demands, ...objective }, problems);
+  if (!problems.isAggregate) checkMessageLevel(reader.main, times.duration, problems);
+  // Treat an invalid duration as infinite, to avoid follow-on errors about times after the end.
+  const durationUs = times.duration ?? Number.MAX_SAFE_INTEGER;
   const clusters = reader.named(
     'clusters',
     clusterSchema,
@@ -146,13 +151,11 @@ export function resolveSections(
   const peerings = resolvePeerings(reader.single('peerings', peeringsSchema), {
     clusters,
     models,
-    durationUs: duration ?? Number.MAX_SAFE_INTEGER,
+    durationUs,
     problems,
   });
   checkClusters(reader.main, clusters, nodes, peerings, models, problems);
   if (hasBoards) checkBoards(clusters, nodes, problems);
-  // Treat an invalid duration as infinite, to avoid follow-on errors about times after the end.
-  const durationUs = duration ?? Number.MAX_SAFE_INTEGER;
   const changed = readParameters(reader.single('parameters', parametersSchema)?.value ?? {});
   checkTimers(changed, new SourcePath(reader.main, ['parameters']), { durationUs, nodes, problems });
   const billed = { ...DEFAULT_PARAMETERS, ...defaultBilling(durationUs, changed), ...changed };
@@ -168,7 +171,7 @@ export function resolveSections(
   const governance = reader.dependent(governing, ['clusters', 'models', 'economy', 'governance'], (item) =>
     resolveGovernance(item, economies, town),
   );
-  const workloads = reader.listed('users', usersSchema).flatMap((users) => resolveUsers(users, town));
+  const workloads = users.flatMap((group) => resolveUsers(group, town, times.untilUs));
   const agents = reader.listed('agents', agentsSchema).flatMap((owned) => resolveAgents(owned, town));
   const pods = reader.listed('pods', podsSchema).flatMap((owned) => resolvePods(owned, town));
   const rollouts = reader.dependent(reader.listed('rollouts', rolloutSchema), ['models'], (items) =>
@@ -197,8 +200,7 @@ export function resolveSections(
     start: start ?? undefined,
   });
   const bills = resolveBills(reader, problems);
-  const objective = resolveObjective(reader, problems);
-  const warmUp = resolveWarmUp(reader, workloads, problems);
+  const warmUp = resolveWarmUp(times.warmUp, workloads, problems);
   checkCarbon(clusters, logged.series, problems);
   const prospect = { durationUs, clusters, faults, swarm, problems };
   const expectations = reader.dependent(
@@ -254,6 +256,7 @@ export function resolveSections(
     ...(swarm === null ? {} : { swarm }),
     ...objective,
     ...warmUp,
+    ...(times.chosenTimes && { chosenTimes: times.chosenTimes }),
     ...bills,
     expectations,
     ...(recovery === null ? {} : { calm: recovery }),
@@ -269,7 +272,9 @@ export function resolveSections(
   );
   if (!problems.isAggregate) notes.push(...listServingNotes(scenario), ...listIdleDecisions(scenario));
   if (decimals.size > 0) notes.push(describeDecimals(decimals));
-  return { ...scenario, ...(notes.length > 0 ? { notes } : {}), ...aggregate };
+  const excerptNotes = notes.filter((note) => problems.excerptNotes.has(note));
+  const noted = { ...(notes.length > 0 && { notes }), ...(excerptNotes.length > 0 && { excerptNotes }) };
+  return { ...scenario, ...noted, ...aggregate };
 }
 
 function checkKeys(source: Source, known: readonly string[], problems: Problems): void {

@@ -56,6 +56,8 @@ export interface ResolvedScenario {
   readonly hasTracePieces?: true;
   /** Remarks for the user, such as the keys that the chosen fidelity ignores. */
   readonly notes?: readonly string[];
+  /** Those of `notes` which say that only a part of a trace is replayed. */
+  readonly excerptNotes?: readonly string[];
   /** `settled` nodes have already discovered each other at time 0. The default, `cold`, boots them at time 0. */
   readonly start?: StartKind;
   /** The extensions that the run needs, sorted by name. Reading a scenario never loads them. */
@@ -116,6 +118,8 @@ export interface ResolvedScenario {
   readonly swarm?: ResolvedSwarm;
   /** The request and serving metrics exclude the time before this. */
   readonly warmUpUs?: number;
+  /** Present with `duration: auto`. It has the times that Watershed chose, because the scenario omitted them. */
+  readonly chosenTimes?: { readonly warmUpUs?: number; readonly measuredUs?: number };
   /** The latency objective that defines goodput. */
   readonly objective?: ResolvedObjective;
   /** The prices of the projected monthly bill. */

@@ -316,14 +316,26 @@ export const scenarioSchema = mapField(
     about: text('A description for readers.').optional(),
     seed: countField('The random seed. Default 1.', 0, Number.MAX_SAFE_INTEGER).optional(),
     fidelity: fidelityField.optional(),
-    duration: durationField(
-      'The simulated duration. At most 365d at the message level.',
+    duration: z
+      .union([
+        durationField(
+          'A time.',
+          1,
+          100 * MAX_DURATION_US,
+          'a time from 1us to 365d, or to 100y in aggregate mode',
+        ),
+        z.literal('auto'),
+      ])
+      .meta({
+        description:
+          "The simulated duration, at most 365d at the message level. `auto` fits it to the users' answers, with the defaults of `warmUp` and `until`.",
+      }),
+    measure: durationField(
+      'With `duration: auto`, the time for which users send requests after the warm-up. Default: enough for their answers.',
       1,
-      100 * MAX_DURATION_US,
-      'a time from 1us to 365d, or to 100y in aggregate mode',
-    ),
+    ).optional(),
     warmUp: durationField(
-      'The request and serving metrics exclude this much time at the start of the run. Default 0s.',
+      'The request and serving metrics exclude this much time at the start of the run. Default 0s, unless `duration` is `auto`.',
     ).optional(),
     start: choiceField(
       'cold: nodes boot at time 0. settled: nodes have already run for 10 s. Default cold; `fuzz` uses both.',

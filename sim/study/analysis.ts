@@ -25,6 +25,7 @@ import {
   type AnalysedVariant,
   type TraceUse,
 } from './variation.ts';
+import { hasInvalidRun } from './warnings.ts';
 
 export interface AnalysisOptions {
   /** Words that select metrics by name. Only the differences in those metrics are tested. The default is all metrics. */
@@ -49,9 +50,11 @@ export interface Difference extends PairedEstimate {
 export interface VariantAnalysis {
   /** The index of the baseline, or the variant's own index if it has none. */
   readonly base: number;
+  /** Whether a run has a warning of type `invalid`. The means then still cover all seeds, but support no conclusion. */
+  readonly isInvalid: boolean;
   /** By metric name. An entry is null if no run had a value. */
   readonly measures: Readonly<Record<string, MetricEstimate | null>>;
-  /** Paired differences from the baseline. Empty without a baseline. */
+  /** Paired differences from the baseline. Empty without a baseline, and null if the variant or its baseline is invalid. */
   readonly differences: Readonly<Record<string, Difference | null>>;
 }
 
@@ -63,7 +66,7 @@ export interface Analysis {
   readonly variants: readonly VariantAnalysis[];
   /** The number of tests for which the p-values were adjusted. */
   readonly familySize: number;
-  /** Says where the intervals are unreliable. */
+  /** Notes that say where the intervals are unreliable. */
   readonly warnings: readonly string[];
   readonly caveats: readonly string[];
   readonly traces: TraceUse | undefined;
@@ -98,11 +101,15 @@ export function analyse(
       family.push(difference as (typeof family)[number]);
     return difference;
   };
+  const invalid = results.map(hasInvalidRun);
+  const pairedOf = (i: number, j: number): PairedEstimate | null =>
+    invalid[i] || invalid[bases[i]] ? null : estimates[j][i].difference;
   const variants = bases.map((base, i) => ({
     base,
+    isInvalid: invalid[i],
     measures: Object.fromEntries(metrics.map(({ name }, j) => [name, estimates[j][i].measure])),
     differences: Object.fromEntries(
-      base === i ? [] : metrics.map((one, j) => [one.name, differenceOf(estimates[j][i].difference, one)]),
+      base === i ? [] : metrics.map((one, j) => [one.name, differenceOf(pairedOf(i, j), one)]),
     ),
   }));
   for (const [i, adjustedP] of adjustByHolm(family.map(({ p }) => p)).entries())

@@ -30,6 +30,8 @@ export interface VariantReport extends RunLabel {
   readonly runs: readonly Pick<RunResult, 'run' | 'seed' | 'digest' | 'verdict' | 'missedRevenues'>[];
   /** The warnings of its runs. Absent if the study did not record them. */
   readonly warnings?: readonly VariantWarning[];
+  /** Set if a run has a warning of type `invalid`. The differences that involve the variant are then null. */
+  readonly isInvalid?: true;
   readonly measures: VariantAnalysis['measures'];
   /** The name of the baseline. It is absent, as is `differences`, if the variant has no baseline. */
   readonly base?: string;
@@ -57,7 +59,7 @@ export interface StudyReport {
   };
   /** The last check of the width target, if there was one. */
   readonly precision?: Precision;
-  /** Warnings about unreliable intervals. Each variant has the `warnings` of its runs. */
+  /** Notes about unreliable intervals. Each variant has the `warnings` of its runs. */
   readonly warnings?: readonly string[];
   /** Notes on the variation that the intervals include or omit. */
   readonly caveats?: readonly string[];
@@ -127,8 +129,9 @@ export function reportResults(
     ...(incomes && { incomes }),
     ...(analysis.sizing && { sizing: analysis.sizing }),
     variants: variants.map(({ name, settings, designRow, checks, fast, demandGroup }, i) => {
-      const { base, measures, differences } = analysis.variants[i];
-      const changedDecisions = countChangedDecisions(results[base], results[i]);
+      const { base, isInvalid, measures, differences } = analysis.variants[i];
+      const isCompared = !isInvalid && !analysis.variants[base].isInvalid;
+      const changedDecisions = isCompared && countChangedDecisions(results[base], results[i]);
       return {
         name,
         settings,
@@ -146,6 +149,7 @@ export function reportResults(
             ...(missedRevenues && { missedRevenues }),
           })),
         warnings: countWarnings(results[i]),
+        ...(isInvalid && { isInvalid }),
         measures,
         ...(base === i ? {} : { base: variants[base].name, differences }),
         ...(changedDecisions && { changedDecisions }),

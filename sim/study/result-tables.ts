@@ -1,6 +1,6 @@
 /** The tables that summarise runs: `measures.csv`, `warnings.csv`, `estimates.csv` and `differences.csv`. */
 import type { Cell } from '../../formats/csv-writer.ts';
-import type { Analysis } from './analysis.ts';
+import type { Analysis, VariantAnalysis } from './analysis.ts';
 import { labelOf, type Metric } from './metric.ts';
 import { RUN_COLUMN, type ColumnInfo } from './run-table.ts';
 import { hasNumber, listMetrics, numberOf, type VariantResults } from './results.ts';
@@ -126,10 +126,15 @@ export function warningsTable(labels: readonly RunLabel[], results: readonly Var
   function* rows(): Generator<Cell[]> {
     for (const [i, runs] of results.entries())
       for (const { run, seed, verdict, warnings = [] } of runs.filter((one) => one !== null))
-        for (const text of warnings) yield [run, seed, verdict, ...labelColumns.cellsOf(labels[i]), text];
+        for (const { text, type, kind } of warnings)
+          yield [run, seed, verdict, ...labelColumns.cellsOf(labels[i]), text, type, kind];
   }
-  const warning = column('warning', 'text', 'Input that had no effect, or another caveat about the run');
-  return { name: 'warnings', columns: [...RUN_COLUMNS, ...labelColumns.columns, warning], rows: rows() };
+  const own = [
+    column('warning', 'text', 'The text of the warning'),
+    column('type', 'text', "note, result, or invalid if the run's figures must not be used"),
+    column('kind', 'text', 'A stable name for the cause, e.g. too-short'),
+  ];
+  return { name: 'warnings', columns: [...RUN_COLUMNS, ...labelColumns.columns, ...own], rows: rows() };
 }
 
 const NO_INTERVAL = 'there was one run, or all runs agree and the method is t';
@@ -153,8 +158,8 @@ export function estimateTables(
   const labelColumns = new LabelColumns(labels);
   const names = nameAnalysedColumns(results, metrics);
   function* rows<T extends Estimate>(
-    of: (variant: Analysis['variants'][number]) => Readonly<Record<string, T | null>>,
-    more: (estimate: T, base: RunLabel) => Cell[],
+    of: (variant: VariantAnalysis) => Readonly<Record<string, T | null>>,
+    more: (estimate: T, variant: VariantAnalysis) => Cell[],
   ): Generator<Cell[]> {
     for (const [i, variant] of variants.entries())
       for (const { name } of metrics) {
@@ -162,7 +167,7 @@ export function estimateTables(
         if (one === null) continue;
         const [low, high] = one.interval ?? [null, null];
         const cells = [names.get(name)!, one.count, one.mean, low, high, one.method, one.least, one.most];
-        yield [...labelColumns.cellsOf(labels[i]), ...cells, ...more(one, labels[variant.base])];
+        yield [...labelColumns.cellsOf(labels[i]), ...cells, ...more(one, variant)];
       }
   }
   const common = [...labelColumns.columns, ...ESTIMATE_COLUMNS];
@@ -173,10 +178,11 @@ export function estimateTables(
         ...common,
         column('numerator', 'number', 'The sum of the numerators of all runs', 'the metric has none'),
         column('denominator', 'number', 'The sum of the denominators of all runs', 'the metric has none'),
+        column('is_invalid', 'boolean', 'Whether a run of the variant has a warning of type invalid'),
       ],
       rows: rows(
         ({ measures }) => measures,
-        (one) => [one.numerator ?? null, one.denominator ?? null],
+        (one, { isInvalid }) => [one.numerator ?? null, one.denominator ?? null, isInvalid],
       ),
     },
     {
@@ -190,7 +196,7 @@ export function estimateTables(
       ],
       rows: rows(
         ({ differences }) => differences,
-        (one, base) => [base.name, one.p, one.adjustedP, one.isSignificant],
+        (one, { base }) => [labels[base].name, one.p, one.adjustedP, one.isSignificant],
       ),
     },
   ];

@@ -1,13 +1,13 @@
 /** Finds the smallest fleet that meets the latency objective, in a study that varies a number of compute nodes. */
 import { groups } from 'd3-array';
+import { combineAdvice, formatTime, type LengthAdvice } from '../base/run-times.ts';
 import { hasCancellations } from '../people/users/demand-totals.ts';
-import { kindOfWarning, type WarningKind } from '../record/warning-kinds.ts';
-import { combineLengthWarnings, type AdvisedTimes } from './length-advice.ts';
 import type { Metric } from './metric.ts';
 import type { VariantResults } from './results.ts';
 import { ALPHA, type Estimate } from './statistics.ts';
 import { StudyError } from './variant.ts';
 import { findTraceUse, type AnalysedVariant } from './variation.ts';
+import { hasInvalidRun } from './warnings.ts';
 
 const DEFAULT_GOAL = 99;
 /** The normal quantile of a 95 % interval. */
@@ -19,7 +19,7 @@ const SHARES = ['demand within objective, %', 'within objective, %'];
 export const NET_SHARE = 'net demand within objective, %';
 
 /** The kinds of warning whose runs may flatter a fleet. Refused prompts and failed streams count as misses, so they cannot. */
-const FLATTERING = ['partial-trace', 'answers-cut', 'too-short'] as const;
+const FLATTERING = ['partial-trace', 'answers-cut', 'too-short', 'overloaded'] as const;
 
 /** A reason why an answer is only provisional. */
 export type Doubt = (typeof FLATTERING)[number] | 'few-requests' | 'no-margin';
@@ -33,8 +33,10 @@ export interface Fleet {
   readonly variant: number;
   /** The name of the metric that must reach the goal in that variant. */
   readonly metric: string;
-  /** Whether the mean reaches the goal. Null if no run had a value. */
+  /** Whether the mean reaches the goal. Null if no run had a value, or if the figures are invalid. */
   readonly meetsGoal: boolean | null;
+  /** Set if one of its runs has a warning of type `invalid`. */
+  readonly isInvalid?: true;
   /** False if the seeds or the requests are too few to tell on which side of the goal the share is. */
   readonly isClear: boolean;
   /** The number of measured requests in all runs. With a trace it is that of one run, because all runs share the trace. */
@@ -42,20 +44,30 @@ export interface Fleet {
   /** The least number of requests with which this share would show that the goal is met. Null unless it exceeds the goal. */
   readonly requestsNeeded: number | null;
   /** The kinds of warning that its runs gave. */
-  readonly warnings: readonly WarningKind[];
+  readonly warnings: readonly string[];
 }
 
 export interface SizingAnswer {
   /** The values of the other varied settings, by path. */
   readonly settings: Readonly<Record<string, string>>;
-  /** The smallest size whose mean reaches the goal, or null if none does. */
+  /** The smallest size whose mean reaches the goal, or null if none does or the answer is withheld. */
   readonly smallest: number | null;
+  /** Set if a fleet has invalid figures, and no smaller one reaches the goal. */
+  readonly isWithheld?: true;
   /** The smallest size that clearly reaches the goal, without any doubt. Null if none does. */
   readonly smallestClear: number | null;
   /** The reasons why the runs may flatter the smallest fleet, which make the answer provisional. Empty without such a fleet. */
   readonly doubts: readonly Doubt[];
   /** The fleets that were tried, from the smallest to the largest. */
   readonly fleets: readonly Fleet[];
+}
+
+/** Durations as a scenario states them, e.g. `13min`. */
+interface AdvisedTimes {
+  /** Absent if the warm-up is long enough. */
+  readonly warmUp?: string;
+  readonly until: string;
+  readonly duration: string;
 }
 
 export interface Sizing {
@@ -223,26 +235,45 @@ export function sizeFleet(
       findShare(metrics, scope, scenario !== undefined && hasCancellations(scenario)) ?? metric,
   );
   const isTraced = findTraceUse(variants) !== undefined;
-  const warnings = results.map((runs) => [...new Set(runs.flatMap((run) => run?.warnings ?? []))]);
+  const warnings = results.map((runs) => runs.flatMap((run) => run?.warnings ?? []));
+  const invalid = results.map(hasInvalidRun);
   const answers = setting.series.map((indexes): SizingAnswer => {
-    const fleets = indexes.map((variant) => ({
+    const fleets = indexes.map((variant): Fleet => ({
       size: Number(variants[variant].settings[setting.path]),
       variant,
       metric: shares[variant],
-      ...judge(measures[variant][shares[variant]], goal, isTraced),
-      warnings: [...new Set(warnings[variant].flatMap((text) => kindOfWarning(text) ?? []))],
+      ...judge(invalid[variant] ? null : measures[variant][shares[variant]], goal, isTraced),
+      ...(invalid[variant] && { isInvalid: true }),
+      warnings: [...new Set(warnings[variant].map(({ kind }) => kind))],
     }));
-    const chosen = fleets.find(({ meetsGoal }) => meetsGoal);
-    const clear = fleets.find((one) => one.meetsGoal && one.isClear && listDoubts(one).length === 0);
+    const deciding = fleets.find(({ meetsGoal, isInvalid }) => meetsGoal === true || isInvalid);
+    const chosen = deciding?.isInvalid ? undefined : deciding;
+    const clear =
+      chosen && fleets.find((one) => one.meetsGoal && one.isClear && listDoubts(one).length === 0);
     const { settings } = variants[indexes[0]];
     return {
       settings: Object.fromEntries(setting.otherPaths.map((path) => [path, settings[path]])),
       smallest: chosen?.size ?? null,
+      ...(deciding?.isInvalid && { isWithheld: true }),
       smallestClear: clear?.size ?? null,
       doubts: chosen === undefined ? [] : listDoubts(chosen),
       fleets,
     };
   });
-  const advisedTimes = combineLengthWarnings(warnings.flat())?.times;
-  return { setting: setting.path, metric, goal, answers, ...(advisedTimes && { advisedTimes }) };
+  const advice = combineAdvice(warnings.flat().flatMap((one) => one.advice ?? []));
+  return {
+    setting: setting.path,
+    metric,
+    goal,
+    answers,
+    ...(advice && { advisedTimes: formatTimes(advice) }),
+  };
+}
+
+function formatTimes({ warmUpUs, untilUs, durationUs }: LengthAdvice): AdvisedTimes {
+  return {
+    ...(warmUpUs !== undefined && { warmUp: formatTime(warmUpUs) }),
+    until: formatTime(untilUs),
+    duration: formatTime(durationUs),
+  };
 }

@@ -1,4 +1,5 @@
 import { simulateAggregate } from '../aggregate/simulation.ts';
+import type { Warning } from '../base/warnings.ts';
 import { hashScenario } from '../scenario/hash.ts';
 import type { ResolvedScenario } from '../scenario/resolved.ts';
 import { TABLES } from '../tables/all.ts';
@@ -18,7 +19,7 @@ export interface RunResult {
   /** The verdict's first reason, or an empty string. */
   readonly reason: string;
   /** The scenario's notes and the run's warnings. */
-  readonly warnings?: readonly string[];
+  readonly warnings?: readonly Warning[];
   readonly measurements: readonly Measurement[];
   /** Absent if the run had no votes. */
   readonly decided?: DecisionHashes;
@@ -53,7 +54,7 @@ export function executeRun(
     const result = simulateAggregate(scenario, untilUs);
     return {
       ...storedAggregateRun(scenario, result),
-      warnings: [...(scenario.notes ?? []), ...result.warnings],
+      warnings: [...listNotes(scenario), ...(result.typedWarnings ?? [])],
     };
   }
   const record = new RunRecord(scenario, hashScenario(scenario), untilUs, {
@@ -65,6 +66,14 @@ export function executeRun(
   });
   listener.onBatch?.(record);
   return storedRunOf(record, spool);
+}
+
+function listNotes({ notes = [], excerptNotes = [] }: ResolvedScenario): Warning[] {
+  return notes.map((text) =>
+    excerptNotes.includes(text)
+      ? { type: 'result', kind: 'partial-trace', text }
+      : { type: 'note', kind: 'scenario', text },
+  );
 }
 
 export function storedRunOf(record: RunRecord, spool = new RowSpool()): StoredRun {
@@ -81,7 +90,7 @@ export function storedRunOf(record: RunRecord, spool = new RowSpool()): StoredRu
     digest: summary.digest,
     verdict: summary.verdict,
     reason: summary.reasons[0] ?? '',
-    warnings: [...(scenario.notes ?? []), ...(summary.warnings ?? [])],
+    warnings: [...listNotes(scenario), ...(summary.typedWarnings ?? [])],
     measurements: measureRun(summary),
     ...(decided && { decided }),
     tables: TABLES.map(({ name, rows }) => spool.finish(name, rows(record))),

@@ -10,6 +10,7 @@ import type { Study } from './study.ts';
 import { MANIFEST, writeTables, type LabelledTables, type TableOptions } from './table-writer.ts';
 import { StudyError } from './variant.ts';
 import { upgradeScenario } from '../../migrations/results/scenarios.ts';
+import { upgradeStudyWarnings } from '../../migrations/results/warnings.ts';
 
 /** The top-level fields in which one resolved scenario differs from another. */
 interface ScenarioChanges {
@@ -97,7 +98,7 @@ export function readStudy(folder: string): StudyFile {
   const path = join(folder, MANIFEST);
   const study = JSON.parse(readFileSync(path, 'utf8')) as StudyFile | null;
   if (study?.format !== 1) throw new StudyError(`${path} is not a study that this version can read`);
-  return study;
+  return upgradeStudyWarnings(study);
 }
 
 /** Returns the resolved scenario of one run of a study. `run` is its id, as in the column `run` of the tables. */

@@ -21,6 +21,7 @@ import {
 } from './view.ts';
 import { upgradeFact, upgradeTrace } from '../../migrations/results/runs.ts';
 import { upgradeSummary } from '../../migrations/results/checks.ts';
+import { upgradeRunWarnings } from '../../migrations/results/warnings.ts';
 
 /** Answers dashboard queries from a run's files. Frames and request traces are indexed, and read on demand. */
 export class RunView implements View {
@@ -258,7 +259,8 @@ async function readAll<T>(files: RunFiles, name: string): Promise<Recorded<T>> {
 export async function readSummary(files: RunFiles): Promise<unknown> {
   if (!files.has('summary.json')) return null;
   try {
-    return upgradeSummary(JSON.parse(new TextDecoder().decode(await readBytes(files, 'summary.json'))));
+    const stored: unknown = JSON.parse(new TextDecoder().decode(await readBytes(files, 'summary.json')));
+    return upgradeRunWarnings(upgradeSummary(stored));
   } catch (error) {
     throw new ViewError(`${pathOf(files, 'summary.json')}: ${(error as Error).message}`);
   }

@@ -62,8 +62,10 @@ export function factorsChart(study: StudyData, metric: number): Chart {
   const { factors, variants } = study;
   const panels = factors.map((factor, at): Panel => {
     const [positions, unit] = positionsOf(factor);
-    const points = variants.flatMap(({ levels, means }, variant) =>
-      means[metric] === null ? [] : [{ variant, x: positions[levels[at]], y: means[metric].mean }],
+    const points = variants.flatMap(({ levels, means, isInvalid }, variant) =>
+      isInvalid || means[metric] === null
+        ? []
+        : [{ variant, x: positions[levels[at]], y: means[metric].mean }],
     );
     const xs = points.map(({ x }) => x);
     const ys = points.map(({ y }) => y);

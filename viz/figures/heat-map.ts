@@ -46,13 +46,22 @@ export function heatMap(study: StudyData, metric: number): Chart | null {
       (hasTests ? ` A star marks a significant difference from ${baseline}, after Holm's correction.` : '') +
       (panels.length > MAX_PANELS ? ` These are the first ${MAX_PANELS} of ${panels.length} panels.` : ''),
     draw: (width) => drawPanels(study, metric, panels.slice(0, MAX_PANELS), width),
-    columns: [...factors.map(({ path }) => path), 'mean', 'low', 'high', 'runs', 'is_significant'],
-    rows: variants.map(({ levels, means, effects }) => [
+    columns: [
+      ...factors.map(({ path }) => path),
+      'mean',
+      'low',
+      'high',
+      'runs',
+      'is_significant',
+      'is_invalid',
+    ],
+    rows: variants.map(({ levels, means, effects, isInvalid = false }) => [
       ...factors.map((factor, i) => cellOf(factor.levels[levels[i]].value)),
       means[metric]?.mean ?? null,
       ...(means[metric]?.interval ?? [null, null]),
       means[metric]?.count ?? 0,
       effects[metric]?.isSignificant ?? null,
+      isInvalid,
     ]),
   };
 }
@@ -65,7 +74,9 @@ export function cellOf(value: string): string | number {
 function drawPanels(study: StudyData, metric: number, panels: [string, number[]][], width: number): Drawing {
   const { variants } = study;
   const [down, across] = study.factors;
-  const [low = 0, high = 0] = extent(variants, ({ means }) => means[metric]?.mean);
+  const [low = 0, high = 0] = extent(variants, ({ means, isInvalid }) =>
+    isInvalid ? null : means[metric]?.mean,
+  );
   const widest = (labels: readonly { label: string }[]): number =>
     Math.max(...labels.map(({ label }) => widthOf(label)));
   const left = Math.min(width * 0.35, widest([down, ...down.levels]) + 10);
@@ -101,8 +112,8 @@ function drawPanels(study: StudyData, metric: number, panels: [string, number[]]
           text(x - 8, top + (i + 0.5) * cellHeight + 4, clip(label, left - 8), { 'text-anchor': 'end' }),
         );
     for (const variant of members) {
-      const { levels, means, effects, label, runs } = variants[variant];
-      const mean = means[metric]?.mean ?? null;
+      const { levels, means, effects, label, runs, isInvalid } = variants[variant];
+      const mean = isInvalid ? null : (means[metric]?.mean ?? null);
       const share = mean === null || high === low ? 0 : (mean - low) / (high - low);
       const cellX = x + levels[1] * cellWidth;
       const cellY = top + levels[0] * cellHeight;
@@ -113,7 +124,8 @@ function drawPanels(study: StudyData, metric: number, panels: [string, number[]]
       const target = { variant, run: 0, label: described, group, order: levels[1] };
       nodes.push(runs.length === 0 ? cell : { ...cell, target });
       const star = effects[metric]?.isSignificant === true ? '*' : '';
-      const figure = mean === null ? '–' : `${formatFigure(mean)}${star}`;
+      const missing = isInvalid ? 'invalid' : '–';
+      const figure = mean === null ? missing : `${formatFigure(mean)}${star}`;
       const fill = mean === null ? MUTED : share > 0.7 ? '#ffffff' : '#000000';
       const shown = cellHeight >= 14 && widthOf(figure) <= cellWidth ? figure : star;
       if (shown !== '')

@@ -32,12 +32,14 @@ import {
 } from './svg.ts';
 import { formatFigure } from '../../formats/quantity-text.ts';
 
-interface Row {
+export interface Row {
   readonly variant: number;
   readonly label: string;
   readonly estimate: Mean | null;
   readonly note: string;
   readonly isFilled: boolean;
+  /** Set if the row is the study's answer. */
+  readonly isChosen?: boolean;
   /** The value of each of the variant's runs. */
   readonly values: readonly (number | null)[];
 }
@@ -71,7 +73,7 @@ function choose(indexes: number[], valueOf: (i: number) => number | undefined): 
 }
 
 /** Explains wide intervals and missing dots. */
-function caveatsOf({ variants, seeds, done, total }: StudyData, rows: readonly Row[]): string {
+export function caveatsOf({ variants, seeds, done, total }: StudyData, rows: readonly Row[]): string {
   const isBounded = rows.some(({ estimate }) => estimate?.method === 'bounded' && estimate.interval !== null);
   const shown = Math.max(...variants.map(({ runs }) => runs.length));
   const isCut = done === total && shown < seeds.to - seeds.from + 1;
@@ -81,9 +83,13 @@ function caveatsOf({ variants, seeds, done, total }: StudyData, rows: readonly R
   );
 }
 
-const COLUMNS = ['variant', 'kind', 'seed', 'run', 'value', 'low', 'high', 'runs', 'method'];
+export const COLUMNS = ['variant', 'kind', 'seed', 'run', 'value', 'low', 'high', 'runs', 'method'];
 
-function cellsOf(study: StudyData, { variant, estimate, values }: Row, more: readonly Cell[] = []): Cell[][] {
+export function cellsOf(
+  study: StudyData,
+  { variant, estimate, values }: Row,
+  more: readonly Cell[] = [],
+): Cell[][] {
   const { label, runs } = study.variants[variant];
   const [low, high] = estimate?.interval ?? [null, null];
   const { mean = null, count = 0, method = null } = estimate ?? {};
@@ -96,7 +102,9 @@ function cellsOf(study: StudyData, { variant, estimate, values }: Row, more: rea
 
 export function meansChart(study: StudyData, metric: number): Chart {
   const { variants } = study;
-  const [shown, note] = choose([...variants.keys()], (i) => variants[i].means[metric]?.mean);
+  const [shown, note] = choose([...variants.keys()], (i) =>
+    variants[i].isInvalid ? undefined : variants[i].means[metric]?.mean,
+  );
   const rows = shown.map((variant): Row => {
     const { label, means, runs } = variants[variant];
     const values = runs.map((run) => run.values[metric]);
@@ -105,7 +113,7 @@ export function meansChart(study: StudyData, metric: number): Chart {
       label,
       estimate: means[metric],
       note: formatMean(means[metric]),
-      isFilled: true,
+      isFilled: !variants[variant].isInvalid,
       values,
     };
   });
@@ -137,6 +145,8 @@ export function effectsChart(study: StudyData, metric: number): Chart | null {
     });
     const estimate = effects[metric];
     const isFilled = estimate?.isSignificant === true;
+    if (variants[variant].isInvalid ?? variants[base!].isInvalid)
+      return { variant, label, estimate, note: 'withheld', isFilled, values: runs.map(() => null) };
     return { variant, label, estimate, note: formatEffect(estimate), isFilled, values };
   });
   const baseline =
@@ -169,7 +179,7 @@ function describeDifference({ unit }: Metric): string {
   return unit === '' ? 'difference' : `difference, ${unit === '%' ? 'percentage points' : unit}`;
 }
 
-function diamond(x: number, y: number, isFilled: boolean): SvgNode {
+export function diamond(x: number, y: number, isFilled: boolean): SvgNode {
   const corners = through([
     [x - 5.5, y],
     [x, y - 5.5],
@@ -191,12 +201,35 @@ interface Style {
   readonly legend: readonly LegendEntry[];
   readonly dot: string;
   readonly hasZero?: boolean;
+  /** A value that is drawn as a line through all rows. */
+  readonly goal?: { readonly value: number; readonly label: string };
+}
+
+export function goalLine(x: number, top: number, bottom: number): SvgNode {
+  return node('line', {
+    x1: x,
+    y1: top,
+    x2: x,
+    y2: bottom,
+    stroke: INK,
+    'stroke-width': 1.5,
+    'stroke-dasharray': '4 3',
+  });
+}
+
+function goalLabel(label: string, x: number, width: number): SvgNode {
+  const half = widthOf(label) / 2;
+  return text(Math.min(Math.max(x, half), width - half), 12, label, {
+    'text-anchor': 'middle',
+    'font-weight': 600,
+  });
 }
 
 /** From this width, a row's label and figures can be beside its marks instead of above them. */
 const WIDE = 640;
 
-function drawRows(study: StudyData, rows: readonly Row[], width: number, style: Style): Drawing {
+export function drawRows(study: StudyData, rows: readonly Row[], width: number, style: Style): Drawing {
+  const { goal } = style;
   const widest = (field: 'label' | 'note'): number => Math.max(0, ...rows.map((row) => widthOf(row[field])));
   const labelWidth = Math.min(widest('label'), Math.max(width * 0.3, width * 0.6 - widest('note')));
   const isWide = width >= WIDE && width - labelWidth - widest('note') >= 240;
@@ -205,9 +238,14 @@ function drawRows(study: StudyData, rows: readonly Row[], width: number, style: 
     ...values,
     ...(estimate?.interval ?? [estimate?.mean ?? null]),
   ]);
-  const x = linearScale(style.hasZero === true ? [0, ...extremes] : extremes, left, right, 80);
-  const nodes: SvgNode[] = [];
-  let y = 0;
+  const x = linearScale(
+    [style.hasZero === true ? 0 : null, goal?.value ?? null, ...extremes],
+    left,
+    right,
+    80,
+  );
+  const nodes: SvgNode[] = goal === undefined ? [] : [goalLabel(goal.label, x(goal.value), width)];
+  let y = goal === undefined ? 0 : LINE_HEIGHT + 2;
   let hasFailure = false;
   for (const [group, row] of rows.entries()) {
     const labels = wrap(row.label, isWide ? labelWidth + 1 : width).slice(0, 3);
@@ -217,13 +255,17 @@ function drawRows(study: StudyData, rows: readonly Row[], width: number, style: 
     const top = y + above;
     const middle = y + above + height / 2;
     const firstLine = isWide ? middle + 4 - ((labels.length - 1) * LINE_HEIGHT) / 2 : y + 15;
+    if (row.isChosen)
+      nodes.push(node('rect', { y, width, height: above + height, fill: ACCENT, 'fill-opacity': 0.14 }));
     nodes.push(line(0, y, width, y, EDGE));
     for (const { value } of x.ticks) {
       const isZero = value === 0 && style.hasZero === true;
       nodes.push(line(x(value), top, x(value), top + height, isZero ? MUTED : EDGE, isZero ? 1.5 : 1));
     }
+    if (goal !== undefined) nodes.push(goalLine(x(goal.value), top, top + height));
+    const emphasis = row.isChosen ? { 'font-weight': 600 } : {};
     nodes.push(
-      ...labels.map((label, i) => text(0, firstLine + i * LINE_HEIGHT, label)),
+      ...labels.map((label, i) => text(0, firstLine + i * LINE_HEIGHT, label, emphasis)),
       text(width, isWide ? middle + 4 : top - 6, clip(row.note, width), {
         'text-anchor': 'end',
         fill: MUTED,

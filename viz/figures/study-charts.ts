@@ -2,6 +2,7 @@
 import { findShift } from '../../sim/study/denominators.ts';
 import type { Chart } from './chart.ts';
 import { factorsChart } from './factors-chart.ts';
+import { fleetChart } from './fleet-chart.ts';
 import { heatMap } from './heat-map.ts';
 import { effectsChart, meansChart } from './interval-charts.ts';
 import { combineMarks } from './mark-lanes.ts';
@@ -11,6 +12,8 @@ import { findBaselineShift, MAX_ROWS, type StudyData } from './study-data.ts';
 
 export function metricCharts(study: StudyData, metric: number): Chart[] {
   const { variants, factors, isDesign } = study;
+  const fleets = fleetChart(study, metric);
+  if (fleets !== null) return [fleets];
   const grid = heatMap(study, metric);
   const isSample = isDesign && variants.length > 1 && variants.every(({ base }) => base === null);
   const hasMany = factors.length > 0 && (isSample || variants.length > MAX_ROWS);

@@ -2,6 +2,7 @@
 import type { ExtensionId } from '../../sim/extensions/definition.ts';
 import { findShift, type Shift } from '../../sim/study/denominators.ts';
 import type { StudyReport } from '../../sim/study/report.ts';
+import type { WarningLine } from '../../sim/study/warnings.ts';
 import type { Mark } from './marks.ts';
 import { findMonthlyShift, QUANTITIES, type Band } from './months.ts';
 
@@ -32,6 +33,8 @@ export interface RunData {
 
 export interface VariantData {
   readonly label: string;
+  /** Set if a run's figures are invalid. The label then says so, and no chart ranks the variant. */
+  readonly isInvalid?: true;
   /** For each factor, the index of this variant's value. */
   readonly levels: readonly number[];
   /** The index of the baseline, if there is one. */
@@ -65,11 +68,11 @@ export interface Headline {
   readonly cited?: readonly number[];
 }
 
-export interface StudyData extends Omit<StudyReport, 'variants'> {
+export interface StudyData extends Omit<StudyReport, 'variants' | 'warnings'> {
   readonly kind: 'study';
   readonly headline: Headline;
   /** The warnings of the runs by variant, and those about too few seeds. */
-  readonly warnings: readonly string[];
+  readonly warnings: readonly WarningLine[];
   readonly scenarios: readonly { readonly name: string; readonly about: string; readonly size: string }[];
   readonly command: readonly string[] | null;
   /** Set if the study does not store its scenarios. It explains how else to reproduce a run. */

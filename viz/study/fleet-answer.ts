@@ -12,7 +12,7 @@ import {
 } from '../../sim/study/sizing.ts';
 import type { Estimate } from '../../sim/study/statistics.ts';
 import type { Factor, Headline } from '../figures/study-data.ts';
-import { listRemedies, qualify } from './fleet-doubts.ts';
+import { explainWithheld, listRemedies, qualify } from './fleet-doubts.ts';
 import { explainMiss } from './fleet-limits.ts';
 import { labelSettings } from './labels.ts';
 import { formatFigure } from '../../formats/quantity-text.ts';
@@ -37,7 +37,7 @@ export function describeSizing(
     const [answer] = answers;
     const lead =
       answer.smallest === null
-        ? `No fleet that was tried meets ${aim}.`
+        ? describeNone(study.sizing, aim)
         : `The smallest fleet that meets ${aim} is ${nameFleet(study, answer.smallest)}.`;
     return {
       text: opening([qualify(sizing, lead), ...explainAnswer(study, answer)].join(' ')),
@@ -49,7 +49,8 @@ export function describeSizing(
   const isMixed = answers.some(({ doubts }) => doubts.length === 0);
   const lines = answers.slice(0, MAX_ANSWERS).map((answer) => {
     const condition = labelSettings(variants[answer.fleets[0].variant], others);
-    const result = answer.smallest === null ? 'none' : nameFleet(study, answer.smallest);
+    const none = answer.isWithheld ? 'unknown' : 'none';
+    const result = answer.smallest === null ? none : nameFleet(study, answer.smallest);
     const mark = answer.doubts.length > 0 && isMixed ? ' (provisional)' : '';
     return [`${condition}: ${result}${mark}.`, ...explainAnswer(study, answer)].join(' ');
   });
@@ -62,13 +63,24 @@ export function describeSizing(
 function describeRange(study: SizedStudy, aim: string): string {
   const { answers } = study.sizing;
   const sizes = answers.flatMap(({ smallest }) => smallest ?? []);
-  if (sizes.length === 0) return `No fleet that was tried meets ${aim}.`;
+  if (sizes.length === 0) return describeNone(study.sizing, aim);
   const low = least(sizes)!;
   const high = greatest(sizes)!;
   const range = `${low === high ? '' : `${low} to `}${nameFleet(study, high)}`;
-  const unmet = answers.length - sizes.length;
-  const exception = unmet === 0 ? '' : `, but in ${unmet} of ${answers.length} cases no tried fleet does`;
+  const withheld = answers.filter(({ isWithheld }) => isWithheld).length;
+  const unmet = answers.length - sizes.length - withheld;
+  const exceptions = [
+    ...(unmet === 0 ? [] : [`in ${unmet} of ${answers.length} cases no tried fleet does`]),
+    ...(withheld === 0 ? [] : [`in ${withheld} of ${answers.length} cases it is unknown`]),
+  ];
+  const exception = exceptions.length === 0 ? '' : `, but ${exceptions.join(', and ')}`;
   return `The smallest fleet that meets ${aim} is ${range}${exception}.`;
+}
+
+function describeNone({ answers }: Sizing, aim: string): string {
+  return answers.some(({ isWithheld }) => isWithheld)
+    ? `The study cannot tell the smallest fleet that meets ${aim}.`
+    : `No fleet that was tried meets ${aim}.`;
 }
 
 /** Returns e.g. `2 × server`, or `2 × france/server` if the study has figures for several clusters. */
@@ -80,6 +92,7 @@ function nameFleet({ sizing, metrics }: SizedStudy, size: number): string {
 }
 
 function explainAnswer(study: SizedStudy, answer: SizingAnswer): string[] {
+  if (answer.isWithheld) return explainWithheld(answer);
   const { fleets, smallest } = answer;
   const chosen = fleets.find(({ size }) => size === smallest);
   const smaller = fleets.filter(({ size }) => size < (smallest ?? Infinity));
@@ -104,11 +117,8 @@ function explainAnswer(study: SizedStudy, answer: SizingAnswer): string[] {
       ...describeWorstPart(study, fleets, chosen),
     ];
   if (best === undefined) return doubts;
-  const caveat = best.warnings.includes('too-short') ? ', in runs so short that they may flatter it' : '';
   return [
-    ...(best === close
-      ? []
-      : [`The best, ${nameFleet(study, best.size)}, ${describeShare(study, best)}${caveat}.`]),
+    ...(best === close ? [] : [`The best, ${nameFleet(study, best.size)}, ${describeShare(study, best)}.`]),
     ...doubts,
     ...describeWorstPart(study, fleets, best),
     ...explainMiss(study.variants, fleets),
@@ -162,7 +172,7 @@ function describeWorstPart(study: SizedStudy, fleets: readonly Fleet[], fleet: F
   const worst = findWorstPart(study, fleet);
   const share = meanOf(study, fleet, worst)!;
   if (worst === fleet.metric || share >= goal) return [];
-  const isFlat = fleets.every((other) => meanOf(study, other, worst) === share);
+  const isFlat = fleets.every((other) => !other.isInvalid && meanOf(study, other, worst) === share);
   return [
     `The requests of ${scopeOf(worst)} alone reach only ${formatShare(share, goal)} %${isFlat ? ', at every size' : ''}.`,
   ];
@@ -192,8 +202,8 @@ function formatShare(value: number, goal: number): string {
 }
 
 function listRemarks(study: SizedStudy): string[] {
-  const deciding = study.sizing.answers.flatMap(({ fleets, smallest }) =>
-    fleets.filter(({ size }) => size <= (smallest ?? Infinity)),
+  const deciding = study.sizing.answers.flatMap(({ fleets, smallest, isWithheld }) =>
+    fleets.filter(({ size }) => !isWithheld && size <= (smallest ?? Infinity)),
   );
   const unclear = deciding.filter((fleet) =>
     fleet.meetsGoal === false ? isClose(study, fleet) : !fleet.isClear,
@@ -207,14 +217,9 @@ function listRemarks(study: SizedStudy): string[] {
   // Narrower intervals are of no use until the doubts are removed.
   if (remedies.length > 0) return [...remedies, goal];
   const isBounded = unclear.some((fleet) => estimateOf(study, fleet)?.method === 'bounded');
-  const isWarned = deciding.some(({ variant }) => (study.variants[variant].warnings ?? []).length > 0);
   const remedy =
     study.traces === 'resampled'
       ? 'To narrow the intervals, replay a longer part of the trace.'
       : `To narrow the intervals, add seeds${isBounded ? ', or use --intervals t if no run can collapse' : ''}.`;
-  return [
-    goal,
-    ...(unclear.length === 0 ? [] : [remedy]),
-    ...(isWarned ? ['These runs have warnings.'] : []),
-  ];
+  return [goal, ...(unclear.length === 0 ? [] : [remedy])];
 }

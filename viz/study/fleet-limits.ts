@@ -1,5 +1,4 @@
 /** Explains why no fleet meets the goal, from the warnings and metrics of the two largest. */
-import type { WarningKind } from '../../sim/record/warning-kinds.ts';
 import type { VariantReport } from '../../sim/study/report.ts';
 import type { Fleet } from '../../sim/study/sizing.ts';
 import { formatFigure } from '../../formats/quantity-text.ts';
@@ -13,7 +12,7 @@ const FULL = { utilisation: 50, slots: 0.8 } as const;
 
 const LATENCIES = ['half answered within, s', 'time to first token p50, s', 'time per output token p50, ms'];
 
-const CAUSES: readonly (readonly [WarningKind, string])[] = [
+const CAUSES: readonly (readonly [kind: string, text: string])[] = [
   ['prompts-refused', 'Prompts were refused as too long, which more nodes cannot fix; see the warning.'],
   ['stream-limit', 'Streams failed at the time limit; see the warning.'],
   ['answers-cut', 'Answers were also cut short, so the real load is higher; see the warning.'],

@@ -29,6 +29,7 @@ import {
   findLosingTariff,
 } from './decision-results.ts';
 import { describeSizing } from './fleet-answer.ts';
+import { describeValidVariants } from './invalid-variants.ts';
 import { formatFigure } from '../../formats/quantity-text.ts';
 
 /** The metrics of aggregate mode that count exits and insolvencies, in total or for one cluster. */
@@ -38,7 +39,7 @@ const MAX_OTHER_DEPARTURES = 3;
 /** `factors` label the settings beside each answer of a study that varies the size of a fleet. */
 export function findHeadline(study: StudyReport, nameOf: NameOf, factors: readonly Factor[]): Headline {
   const { metrics, comparisons, sizing } = study;
-  const effect = findMainEffect(study, nameOf);
+  const effect = describeValidVariants(study, nameOf, (valid) => findMainEffect(valid, nameOf));
   if (sizing === undefined) return effect;
   const { text, answers, remarks } = describeSizing({ ...study, sizing }, factors);
   const isAskedFor = metrics.some((one) => isObjectiveShare(one) && comparisons.metrics.includes(one.name));

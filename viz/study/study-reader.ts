@@ -5,6 +5,7 @@ import { hasMemberRows } from '../../sim/scenario/aggregate/resolved-members.ts'
 import { describePieces } from '../../sim/base/stream-pieces.ts';
 import type { ResolvedScenario } from '../../sim/scenario/resolved.ts';
 import type { StudyReport } from '../../sim/study/report.ts';
+import { isObjectiveShare } from '../../sim/study/sizing.ts';
 import type { Estimate } from '../../sim/study/statistics.ts';
 import { readStudy, type StudyFile } from '../../sim/study/study-folder.ts';
 import { meanPerRun } from '../../sim/study/totals.ts';
@@ -98,10 +99,14 @@ export async function describeResults(
   const factors = findFactors(all, shown, renames);
   const bases = findBaselines(shown);
   const variants = shown.map((variant, i): VariantData => {
-    const { measures, differences } = variant;
-    const effects = study.metrics.map(({ name }) => differences?.[name] ?? null);
+    const { measures, differences, isInvalid } = variant;
+    // A fleet is judged against the goal. Whether it differs significantly from the smallest one would only mislead.
+    const effects = study.metrics.map((metric) =>
+      study.sizing !== undefined && isObjectiveShare(metric) ? null : (differences?.[metric.name] ?? null),
+    );
     return {
-      label: labelVariant(variant, factors, renames),
+      label: labelVariant(variant, factors, renames) + (isInvalid ? ' (invalid)' : ''),
+      ...(isInvalid && { isInvalid }),
       levels: factors.map(({ path, levels }) =>
         levels.findIndex(({ value }) => value === valueOf(variant, path)),
       ),
@@ -138,7 +143,7 @@ export async function describeResults(
     ...report,
     kind: 'study',
     headline: findHeadline(study, nameOf, factors),
-    warnings: [...describeWarnings(all, nameOf), ...(study.warnings ?? [])],
+    warnings: describeWarnings(study, nameOf),
     isPersonal: scenarios.some(hasMemberRows),
     checks: all[0].checks,
     omissions: [...new Set(all.flatMap(({ fast }) => fast?.omits ?? []))],

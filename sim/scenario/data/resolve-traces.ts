@@ -161,6 +161,7 @@ function resolveTrace(
       throw new DataError(0, `no row is inside the run: ${outside.join('; ')}`);
     const notes = isAggregate ? file.listLogNotes(name) : file.listNotes(name);
     problems.notes.push(...outside.map((note) => `${name}: ${note}`), ...notes);
+    if (!isAggregate) for (const note of outside) problems.excerptNotes.add(`${name}: ${note}`);
     const isPacked = hasSessions || hasPrefixes || file.early + file.rows.count + file.late > MAX_PLAIN_ROWS;
     const { people, streamed = 0, prefixBlock = PREFIX_BLOCK_TOKENS } = value;
     const span = new LogSpan();

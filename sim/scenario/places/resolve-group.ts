@@ -9,10 +9,13 @@ export function resolveLimits(
   place: SourcePath,
   problems: Problems,
 ): Pick<ResolvedScenario, 'objective'> {
-  const limits = Object.entries(value).map(([name, us]) => [`${name}Us`, us] as const);
-  if (limits.length === 0)
+  if (Object.keys(value).length === 0)
     problems.add(place, 'the objective has no limit', 'firstToken, perToken or latency');
-  return { objective: Object.fromEntries(limits) };
+  return { objective: limitsOf(value) };
+}
+
+export function limitsOf(value: NonNullable<Users['objective']>): NonNullable<ResolvedScenario['objective']> {
+  return Object.fromEntries(Object.entries(value).map(([name, us]) => [`${name}Us`, us]));
 }
 
 /** Resolves the name and the objective of an entry under `users` or `traces`. */

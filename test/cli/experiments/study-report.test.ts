@@ -238,11 +238,15 @@ describe('the caveats in a study report', () => {
     const parts = sixSeeds(() => ({ messages: 1 })).map((runs, i) =>
       runs.map((run, at) => ({
         ...run,
-        warnings: ['key: ignored', ...(i * at > 3 ? [`town: full in month ${at}`] : [])],
+        warnings: ['key: ignored', ...(i * at > 3 ? [`town: full in month ${at}`] : [])].map((text) => ({
+          type: 'note' as const,
+          kind: 'other',
+          text,
+        })),
       })),
     );
     expect(textOf(parts)).to.contain(
-      'warning: variant B (2 of 6 runs): town: full in month 4 warning: every run: key: ignored',
+      'note: variant B (2 of 6 runs): town: full in month 4 note: every run: key: ignored',
     );
   });
 

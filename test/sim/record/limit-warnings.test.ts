@@ -1,12 +1,15 @@
 import { expect } from 'chai';
-import { kindOfWarning } from '../../../sim/record/warning-kinds.ts';
 import { simulate } from '../../../sim/run/simulate.ts';
 import { ask, scenarioOf } from '../support/profile-scenario.ts';
 
 function run(...args: Parameters<typeof scenarioOf>) {
   const simulation = simulate(scenarioOf(...args));
-  const { warnings = [] } = simulation.summary();
-  return { request: simulation.world.users.requests[0], warnings, kinds: warnings.map(kindOfWarning) };
+  const { warnings = [], typedWarnings = [] } = simulation.summary();
+  return {
+    request: simulation.world.users.requests[0],
+    warnings,
+    kinds: typedWarnings.map(({ kind }) => kind),
+  };
 }
 
 describe('warnings about the context of a request', () => {

@@ -1,6 +1,8 @@
 import { expect } from 'chai';
 import { analyse, type AnalysisOptions } from '../../../sim/study/analysis.ts';
-import { WARNING_OPENINGS } from '../../../sim/record/warning-kinds.ts';
+import { MINUTE_US } from '../../../core/kernel/time.ts';
+import type { Warning, WarningType } from '../../../sim/base/warnings.ts';
+import { executeRun } from '../../../sim/study/stored-run.ts';
 import type { Variant } from '../../../sim/study/variant.ts';
 import { describeWarnings } from '../../../sim/study/warnings.ts';
 import { proportion } from '../../../sim/study/metric.ts';
@@ -24,7 +26,7 @@ interface Tried {
   /** The values of other metrics, under every seed. */
   readonly others?: Record<string, number>;
   /** The warnings, by seed. */
-  readonly warnings?: readonly string[];
+  readonly warnings?: readonly Warning[];
 }
 
 const around = (share: number): number[] => [-0.1, -0.05, 0, 0.05, 0.1].map((noise) => share + noise);
@@ -36,8 +38,8 @@ const fleet = (count: number, share: number, more: Partial<Tried> = {}): Tried =
 
 const perfect = (count: number, more: Partial<Tried> = {}): Tried =>
   fleet(count, 100, { shares: [100, 100, 100, 100, 100], ...more });
-const warned = (kind: keyof typeof WARNING_OPENINGS): Partial<Tried> => ({
-  warnings: [`${WARNING_OPENINGS[kind]}: details`],
+const warned = (kind: string, type: WarningType = 'result'): Partial<Tried> => ({
+  warnings: [{ type, kind, text: `${kind}: details` }],
 });
 
 function sweep(tried: readonly Tried[], options: AnalysisOptions = {}) {
@@ -100,7 +102,8 @@ function answer(variants: Variant[], results: VariantResults[], options: Analysi
   } = findHeadline(report, String, findFactors(variants, variants, new Map()));
   return {
     sizing: report.sizing,
-    warnings: describeWarnings(report.variants, String),
+    warnings: describeWarnings(report, String),
+    variants: report.variants,
     text: [text, ...answers, ...remarks].join(' ').replaceAll('\u00a0', ''),
   };
 }
@@ -141,7 +144,6 @@ describe('a sweep over the size of a fleet', () => {
       [explain({}, warned('answers-cut')), 'Answers were also cut short'],
     ])
       expect(text).to.contain(advice).and.not.contain('idle node');
-    expect(explain({}, warned('too-short'))).to.match(/^No fleet/);
     expect(changing('half answered within, s', 30, 29.9)).to.contain('idle node');
   });
 
@@ -166,29 +168,58 @@ describe('a sweep over the size of a fleet', () => {
     expect(withMisses.sizing!.answers[0].doubts).to.deep.equal(['few-requests']);
   });
 
-  it('says first that the chosen fleet cut its answers, but not that a smaller one did', () => {
-    const { text, sizing } = sweep([perfect(1, warned('answers-cut')), perfect(2)]);
-    expect(text).to.match(/^Provisional, because answers were cut short: the smallest fleet .* is 1 × gpu/);
-    expect(sizing!.answers[0]).to.deep.include({ smallestClear: 2, doubts: ['answers-cut'] });
-    expect(sweep([fleet(1, 20, warned('answers-cut')), perfect(2)]).text).to.match(/^The smallest/);
+  it('gives no smallest fleet if one seed of that fleet or of a smaller one is invalid', () => {
+    for (const share of [20, 99.8]) {
+      const { text, sizing } = sweep([fleet(1, share, warned('answers-cut', 'invalid')), perfect(2)]);
+      expect(text)
+        .to.match(/^The study cannot tell the smallest fleet/)
+        .and.contain('a fleet of 1 are invalid, because answers were cut short. A fleet of 2 meets the goal');
+      expect(sizing!.answers[0]).to.deep.include({ smallest: null, smallestClear: null, isWithheld: true });
+    }
+    expect(sweep([fleet(1, 20), fleet(2, 30, warned('too-short', 'invalid'))]).text).not.to.contain(
+      'No fleet',
+    );
   });
 
-  it('says first that the runs were too short, and gives times that cover all of them', () => {
-    const cold = (answer: string, warmUp: string, until: string, duration: string): string =>
-      `the run is too short for answers that take up to about ${answer}: cold. Set "warmUp: ${warmUp}" and "duration: ${duration}", and give the users "until: ${until}"`;
-    const open =
-      'the run is too short for answers that take up to about 30s: open. Set "duration: 27min", and give the users "until: 3min"';
-    const { text, sizing, warnings } = sweep([
-      fleet(1, 20, { warnings: [open, cold('3min', '13min', '31min', '43min')] }),
-      perfect(2, { warnings: [cold('2min', '9min', '21min', '33min')] }),
+  it('keeps the answer and the valid comparisons if only a larger fleet is invalid', () => {
+    const { text, variants } = sweep([
+      fleet(1, 20),
+      perfect(2),
+      fleet(3, 50, warned('too-short', 'invalid')),
     ]);
     expect(text)
-      .to.match(/^Provisional, because the runs were too short: the smallest fleet/)
-      .and.contain('Sweep again with "warmUp: 13min", "until: 31min" and "duration: 55min".');
-    expect(sizing!.answers[0]).to.deep.include({ smallestClear: null, doubts: ['too-short'] });
-    expect(warnings).to.deep.equal([
-      `0 (2 of 5 runs), 1 (1 of 5 runs): ${cold('3min', '13min', '31min', '55min').replace('cold', 'cold; open')}`,
+      .to.match(/^The smallest fleet .* is 2 × gpu/)
+      .and.not.contain('misses the goal');
+    const share = 'demand within objective, %';
+    expect(variants.map(({ isInvalid }) => isInvalid)).to.deep.equal([undefined, undefined, true]);
+    expect(variants[1].differences![share]).to.include({ isSignificant: true });
+    expect(variants[2].differences![share]).to.equal(null);
+    expect(variants[2].measures[share]).to.include({ count: 5 });
+  });
+
+  it('gives times that cover all runs that were too short', () => {
+    const short = (answer: number, warmUp: number | null, until: number, duration: number): Warning => ({
+      type: 'invalid',
+      kind: 'too-short',
+      text: `about ${answer}: details`,
+      advice: {
+        answerUs: answer * MINUTE_US,
+        ...(warmUp !== null && { warmUpUs: warmUp * MINUTE_US }),
+        untilUs: until * MINUTE_US,
+        durationUs: duration * MINUTE_US,
+        isEndEarly: warmUp === null,
+        senders: 'users',
+      },
+    });
+    const { text, warnings } = sweep([
+      fleet(1, 20, { warnings: [short(1, null, 3, 27), short(3, 13, 31, 43)] }),
+      perfect(2, { warnings: [short(2, 9, 21, 33)] }),
     ]);
+    expect(text).to.contain('Sweep again with "warmUp: 13min", "until: 31min" and "duration: 55min".');
+    expect(warnings.map(({ type }) => type)).to.deep.equal(['invalid']);
+    expect(warnings[0].text)
+      .to.match(/^0 \(2 of 5 runs\), 1 \(1 of 5 runs\): .* about 3min: the load .*; requests are still open/)
+      .and.contain('Set "warmUp: 13min" and "duration: 55min", and give the users "until: 31min"');
   });
 
   it('says that a fleet may suffice only if it is near the goal, and names the nearest', () => {
@@ -205,11 +236,11 @@ describe('a sweep over the size of a fleet', () => {
   });
 
   it('does not say that a fleet may suffice if its runs flatter it', () => {
-    const short = fleet(1, 98.998, warned('too-short'));
-    expect(sweep([short, perfect(2)]).text).not.to.contain('may suffice');
-    expect(sweep([short, { ...short, count: 2 }]).text)
-      .to.contain('in runs so short that they may flatter it')
-      .and.not.match(/may suffice|add seeds/);
+    const building = fleet(1, 98.998, warned('overloaded'));
+    expect(sweep([building, perfect(2)]).text).not.to.contain('may suffice');
+    expect(sweep([building, perfect(2)], { goal: 90 }).text).to.match(
+      /^Provisional, because the load was still/,
+    );
   });
 
   it('names a group that no fleet serves, instead of asking for more seeds', () => {
@@ -224,7 +255,7 @@ describe('a sweep over the size of a fleet', () => {
       [50, { start: '20s' }, ['partial-trace']],
       [50, {}, []],
     ] as const) {
-      const warnings = oneServer({ traces: [randomTrace(1, seconds, fields)] }).notes ?? [];
+      const { warnings = [] } = executeRun(oneServer({ traces: [randomTrace(1, seconds, fields)] }), 1);
       const { text, sizing } = sweep([perfect(1, { warnings }), perfect(2, { warnings })]);
       expect(sizing!.answers[0].doubts).to.deep.equal(doubts);
       if (doubts.length > 0)

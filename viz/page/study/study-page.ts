@@ -1,5 +1,6 @@
 /** The page of a study. */
 import { explainStudyIncomes, isByIncome } from '../../figures/incomes.ts';
+import type { WarningType } from '../../../sim/base/warnings.ts';
 import { companionOf, labelOf } from '../../../sim/study/metric.ts';
 import { counted } from '../../figures/chart.ts';
 import { MAX_LINES, QUANTITIES } from '../../figures/months.ts';
@@ -12,6 +13,7 @@ import {
   type Headline,
   type StudyData,
 } from '../../figures/study-data.ts';
+import { capitalize } from '../../figures/names.ts';
 import type { Origin } from '../download/downloads.ts';
 import { buttonOf, element } from '../elements.ts';
 import { assumptionsOf } from './assumptions.ts';
@@ -46,10 +48,8 @@ function headerOf(study: StudyData, viewer: Viewer | null): HTMLElement {
   const failed = done - (verdicts.find(([verdict]) => verdict === 'pass')?.[1] ?? 0);
   const summary = [
     `${counted(variantCount, isDesign ? 'design row' : 'variant')}, ${counted(seeds.to - seeds.from + 1, 'seed')}, ${counted(done, 'run')}.`,
-    failed === 0
-      ? `Every run passed its checks${study.warnings.length > 0 ? ', but see the warnings' : ''}.`
-      : `${counted(failed, 'run')} did not pass.`,
-    comparisons.count === 0
+    failed === 0 ? 'Every run passed its checks.' : `${counted(failed, 'run')} did not pass.`,
+    comparisons.count === 0 || study.sizing !== undefined
       ? ''
       : `Of ${counted(comparisons.count, 'difference')} tested, ${formatFigure(study.significantCount)} ${study.significantCount === 1 ? 'is' : 'are'} too large to be explained by chance.`,
   ];
@@ -97,21 +97,25 @@ function emphasiseFirst(text: string): Content[] {
   return [element('strong', '', first), text.slice(first.length)];
 }
 
-/** The list starts open only if it leaves room for the results, or explains a provisional or missing fleet. */
+/** The reasons for invalid figures are always visible. The others start open if they are few, or explain a fleet. */
 function warningsOf({ warnings, notes, sizing }: StudyData): HTMLElement[] {
-  const items = [...warnings.map((warning) => `Warning: ${warning}`), ...notes];
-  if (items.length === 0) return [];
+  const textsOf = (type: WarningType): string[] =>
+    warnings.filter((one) => one.type === type).map(({ text }) => `${capitalize(type)}: ${text}`);
+  const invalid = textsOf('invalid').map((text) => element('p', 'notes', text));
+  const results = textsOf('result');
+  const allNotes = [...textsOf('note'), ...notes];
+  const items = [...results, ...allNotes];
+  if (items.length === 0) return invalid;
   const counts = [
-    ...(warnings.length === 0 ? [] : [counted(warnings.length, 'warning')]),
-    ...(notes.length === 0 ? [] : [counted(notes.length, 'note')]),
+    ...(results.length === 0 ? [] : [counted(results.length, 'further result')]),
+    ...(allNotes.length === 0 ? [] : [counted(allNotes.length, 'note')]),
   ];
-  const summary = element('summary', '', `${counts.join(' and ')} about these results`);
-  const details = element('details', 'notes', summary, listOf(items));
+  const details = element('details', 'notes', element('summary', '', counts.join(' and ')), listOf(items));
   const isCited = sizing?.answers.some(({ smallest, doubts }) => smallest === null || doubts.length > 0);
   details.open =
     (isCited === true || items.length <= MAX_OPEN_WARNINGS) && matchMedia('(min-width: 601px)').matches;
   addEventListener('beforeprint', () => (details.open = true));
-  return [details];
+  return [...invalid, details];
 }
 
 /** Appends the section with the metric picker. Returns a function that picks a metric. */

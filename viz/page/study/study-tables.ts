@@ -35,7 +35,7 @@ export function metricTable(
   { variants, metrics, factors, isDesign }: StudyData,
   metric: number,
 ): HTMLElement {
-  const hasEffects = variants.some(({ base }) => base !== null);
+  const hasEffects = variants.some(({ effects }) => effects[metric]);
   const settings = isDesign ? factors : [];
   const header = ['Variant', ...settings.map(({ label }) => label), 'Runs', 'Mean [95 % interval]', 'Method'];
   const companion = companionOf(metrics, metrics[metric]);
@@ -81,9 +81,11 @@ export function overviewTables(study: StudyData, onPick: (metric: number) => voi
   };
   const cellsOf = (i: number): Content[] => {
     if (variants.length > MAX_COLUMNS) {
-      const sorted = variants.flatMap(({ means }) => means[i] ?? []).sort((a, b) => a.mean - b.mean);
+      const sorted = variants
+        .flatMap(({ means, isInvalid }) => (isInvalid ? [] : (means[i] ?? [])))
+        .sort((a, b) => a.mean - b.mean);
       return [0, 0.5, 1].map((share) =>
-        wrappable(markShift(shifts[i][0], formatMean(quantileOfSorted(sorted, share)))),
+        wrappable(markShift(shifts[i][0], formatMean(quantileOfSorted(sorted, share) ?? null))),
       );
     }
     return variants.map(({ means, effects }, at) =>
