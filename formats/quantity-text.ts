@@ -38,5 +38,29 @@ export function formatFigure(value: number): string {
   const size = Math.abs(value);
   const decimals = size >= 1_000 ? 0 : size >= 100 ? 1 : 2;
   const digits = size >= 10 ? { maximumFractionDigits: decimals } : { maximumSignificantDigits: 3 };
-  return format(value + 0, digits).replace('-', '−');
+  const text = format(value + 0, digits);
+  // Many figures are percentages, for which 100 would hide that something failed.
+  const isShort = text === '100' && value < 100 - ROUNDING_ERROR;
+  return (isShort ? formatPercentage(value) : text).replace('-', '−');
+}
+
+/** A percentage that is this close to 0 or 100 differs from it only by floating-point arithmetic. */
+const ROUNDING_ERROR = 1e-6;
+
+/** Formats a share, e.g. `75.2 %`. */
+export function formatPercent(part: number, whole: number): string {
+  return `${formatPercentage((100 * part) / whole)} %`;
+}
+
+/** Rounds to one decimal, or to as many as it takes to tell the percentage from 0 and 100. */
+function formatPercentage(percent: number): string {
+  const gap = Math.min(Math.abs(percent), Math.abs(100 - percent));
+  const decimals = gap < ROUNDING_ERROR ? 1 : Math.max(1, Math.floor(-Math.log10(2 * gap)) + 1);
+  return format(percent + 0, { minimumFractionDigits: decimals, maximumFractionDigits: decimals });
+}
+
+/** Formats a latency as a number of seconds, e.g. `0.043`, `1.93` or `10.1`. */
+export function formatLatency(ms: number): string {
+  const decimals = ms < 99.5 ? 3 : ms < 9_995 ? 2 : ms < 99_950 ? 1 : 0;
+  return format(ms / 1_000, { minimumFractionDigits: decimals, maximumFractionDigits: decimals });
 }

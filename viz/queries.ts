@@ -3,7 +3,7 @@
  * a run in memory calls it directly. It must not import Node modules.
  */
 import type { Frame } from '../sim/record/frame.ts';
-import { groupFailures } from './data/failures.ts';
+import { countOutcomes, groupFailures } from './data/failures.ts';
 import { readBytes } from './data/line-file.ts';
 import { LiveView } from './data/live-view.ts';
 import { RunView } from './data/run-view.ts';
@@ -59,6 +59,10 @@ export const QUERIES: Readonly<Record<string, Query>> = {
   affairs: async (view, params) =>
     viewStatus(await recorded(view).histories(spanOf(params).untilUs), view.header),
   failures: (view) => groupFailures(recorded(view)),
+  outcomes: (view, params) => {
+    const { fromUs, untilUs } = spanOf(params);
+    return countOutcomes(view, fromUs, untilUs);
+  },
   events: (view) => (view instanceof RunView ? view.events() : []),
   why: async (view, params) => {
     const run = recorded(view);

@@ -26,8 +26,8 @@ import { printVerdict, printWarnings, repeatFailure } from '../terminal/verdict.
 import { printBills, printDecisions } from './decision-report.ts';
 import { isSurplus, SURPLUS_BASIS } from './surplus.ts';
 import { printParagraph, printTable } from './table.ts';
-import { counted, formatNumber } from '../../formats/quantity-text.ts';
 import type { Warning } from '../../sim/base/warnings.ts';
+import { counted, formatFigure, formatNumber, formatPercent } from '../../formats/quantity-text.ts';
 
 /** The most rows of a table, and the most warnings, that the report prints. The run folder has all of them. */
 const MOST_ROWS = 12;
@@ -104,14 +104,8 @@ function mergeSimilar(warnings: readonly Warning[]): Warning[] {
   );
 }
 
-function figure(value: number): string {
-  return Number.isInteger(value) || Math.abs(value) >= 1_000
-    ? formatNumber(Math.round(value))
-    : value.toFixed(2);
-}
-
-function percent(part: number, whole: number, digits = 1): string {
-  return whole === 0 ? '-' : `${((100 * part) / whole).toFixed(digits)} %`;
+function percent(part: number, whole: number): string {
+  return whole === 0 ? '-' : formatPercent(part, whole);
 }
 
 /** Prints the whole federation by month, by year, or by several years if the run is long. */
@@ -207,18 +201,18 @@ function printPeople(result: AggregateResult, scenario: ResolvedScenario): void 
     const rows = labels.map((label, i) => {
       const sum = sumsOver(partOf(i));
       const withIncome = sumsOver(partOf(i).filter(({ quintile }) => quintile > 0));
-      const per = (part: number, whole: number): string => (whole === 0 ? '-' : (part / whole).toFixed(2));
+      const per = (part: number, whole: number): string => (whole === 0 ? '-' : formatFigure(part / whole));
       return [
         label,
         percent(sum('answered'), sum('demand')),
         per(sum('surplus'), sum('personMonths')),
         percent(sum('subscriberMonths'), sum('personMonths')),
         per(sum('charged'), sum('subscriberMonths')),
-        ...(hasIncomes(result) ? [percent(withIncome('paid'), sum('income'), 2)] : []),
+        ...(hasIncomes(result) ? [per(100 * withIncome('paid'), sum('income'))] : []),
       ];
     });
     const header = ['', 'demand met', 'surplus', 'subscribed', 'bill'];
-    if (hasIncomes(result)) header.push('income paid');
+    if (hasIncomes(result)) header.push('income paid, %');
     printTable(
       `${title} (${currency} a month; bill${hasIncomes(result) ? ' and income paid' : ''} while subscribed)`,
       [header, ...rows],
@@ -260,7 +254,7 @@ function printMetrics(result: AggregateResult, { clusters }: ResolvedScenario): 
       : '';
     const row = [
       (clusters.length > 1 ? nameCashOwner(label) : label) + note,
-      value === null ? '-' : figure(value),
+      value === null ? '-' : formatFigure(value),
     ];
     const share = measurements.find((one) => one.metric.name === metric.coverage);
     if (share === undefined) whole.push(row);
@@ -289,7 +283,7 @@ function printVotes({ votes, ballots }: AggregateResult): void {
   const rows = shown.map(({ month, body, proposal, outcome, yes, no, candidates }) => [
     `${body}: ${proposal}`,
     String(month),
-    ...(candidates === undefined ? [figure(yes), figure(no)] : ['-', '-']),
+    ...(candidates === undefined ? [formatFigure(yes), formatFigure(no)] : ['-', '-']),
     candidates !== undefined && outcome === 'passed' ? 'election' : outcome,
   ]);
   const [header, ...lines] = alignColumns(

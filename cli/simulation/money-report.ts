@@ -1,5 +1,6 @@
 import { paidOut, type MoneyReport } from '../../sim/checks/money.ts';
 import type { Summary } from '../../sim/record/summary.ts';
+import { formatMoney } from '../../viz/words/money.ts';
 import { alignColumns } from '../terminal/lines.ts';
 import { formatNumber } from '../../formats/quantity-text.ts';
 
@@ -9,9 +10,7 @@ const MILLION = 1_000_000;
 /** Prints each cluster's totals over the run, and usage by income quintile. */
 export function printMoney({ money, fifths = [], monthlyBill }: Summary, say: (line?: string) => void): void {
   if (monthlyBill !== undefined) {
-    say(
-      `Monthly bill at this load: ${(monthlyBill.micros / MILLION).toFixed(2)} ${monthlyBill.currency} per account`,
-    );
+    say(`Monthly bill at this load: ${formatMoney(monthlyBill.micros)} ${monthlyBill.currency} per account`);
     say();
   }
   if (money === undefined) return;

@@ -16,7 +16,7 @@ import type { Latencies, Summary } from '../../sim/record/summary.ts';
 import { printMetrics } from './metrics-report.ts';
 import { printProtocolCounters } from './protocol-report.ts';
 import { expectsNothing, printChecks } from './verdict-report.ts';
-import { counted, formatNumber } from '../../formats/quantity-text.ts';
+import { counted, formatLatency, formatNumber, formatPercent } from '../../formats/quantity-text.ts';
 
 export interface SavedSummary extends Summary {
   /** The final state of pods, models and trust. */
@@ -221,12 +221,11 @@ const PHASE_HEADINGS: Readonly<Record<Phase, string>> = {
 
 function formatPercentiles({ p50, p95, p99 }: Latencies): string {
   if (p50 === null || p95 === null || p99 === null) return '–';
-  const digits = (ms: number): number => (ms < 1_000 ? 2 : ms < 100_000 ? 1 : 0);
-  return [p50, p95, p99].map((ms) => (ms / 1000).toFixed(digits(ms))).join(' / ');
+  return [p50, p95, p99].map(formatLatency).join(' / ');
 }
 
 function row(name: string, count: number, total: number): string {
-  const share = total === 0 ? '' : `${((100 * count) / total).toFixed(1)} %`;
+  const share = total === 0 ? '' : formatPercent(count, total);
   return `  ${name.padEnd(24)}${pad(formatNumber(count), 8)}${pad(share, 9)}`;
 }
 

@@ -2,7 +2,7 @@ import type { Measurement } from '../../sim/record/measurement.ts';
 import { measureDemand, measureGroup, measureServing } from '../../sim/record/serving-measurements.ts';
 import type { Summary } from '../../sim/record/summary.ts';
 import { alignColumns, clip, wrap } from '../terminal/lines.ts';
-import { counted, formatNumber } from '../../formats/quantity-text.ts';
+import { counted, formatFigure } from '../../formats/quantity-text.ts';
 
 /** With the total, this many fit in 80 columns. */
 const MAX_CLUSTERS = 3;
@@ -37,17 +37,13 @@ function formatTable(title: string, columns: readonly Column[]): string[] {
   const fullestFirst = columns.map(([, values]) => values).sort((a, b) => b.length - a.length);
   const rows = [...new Set(fullestFirst.flat().map(({ metric }) => metric.name))].map((name) => [
     `  ${name}`,
-    ...columns.map(([, values]) =>
-      formatFigure(values.find(({ metric }) => metric.name === name)?.value ?? null),
-    ),
+    ...columns.map(([, values]) => {
+      const value = values.find(({ metric }) => metric.name === name)?.value ?? null;
+      return value === null ? '–' : formatFigure(value);
+    }),
   ]);
   return alignColumns([[title, ...columns.map(([name]) => clip(name, 10))], ...rows], 80);
 }
 
 const NO_HITS =
   'The prefix cache had no hits. It needs users with `turns` or `conversations`, or a trace with sessions or prefix hashes, and room for their prompts.';
-
-function formatFigure(value: number | null): string {
-  if (value === null) return '–';
-  return value >= 100 || value === 0 ? formatNumber(Math.round(value)) : value.toPrecision(3);
-}

@@ -234,6 +234,7 @@ export const OTHER_ROUTES: Groups = {
     'GET /api/affairs':
       'Returns the state of pods, models and trust levels at the time `until`. Recordings only.',
     'GET /api/failures': 'Groups the failed requests by cause. Recordings only.',
+    'GET /api/outcomes': 'Counts the outcomes of the requests that were sent between `from` and `until`.',
     'GET /api/why': 'Explains the `subject` with the given `name`, as `watershed why` does. Recordings only.',
     'GET /api/sequence/subjects': 'Lists the subjects of sequence charts. Recordings only.',
     'GET /api/sequence':

@@ -1,7 +1,9 @@
 import type { PodTrace, RequestTrace } from '../../sim/record/frame.ts';
+import type { Summary } from '../../sim/record/summary.ts';
 import { codeOf, codeField, type ReasonCode } from '../../core/wording/reason.ts';
 import { labelOf, OPEN } from '../words/outcomes.ts';
 import type { RunView } from './run-view.ts';
+import type { RequestHead, View } from './view.ts';
 
 /** Failed requests with the same error code and reason. */
 export interface FailureGroup {
@@ -19,6 +21,8 @@ export interface FailureGroup {
   /** The users' home clusters and the requested models. Both are empty for pod requests. */
   readonly clusters: string[];
   readonly models: string[];
+  /** When each request was sent. */
+  readonly sentUs: number[];
 }
 
 type Cause = Pick<FailureGroup, 'reason' | 'code'>;
@@ -29,10 +33,14 @@ export interface Failures {
   readonly pods: readonly FailureGroup[];
 }
 
+/** Like the run's summary, this leaves out the inference requests of a warm-up. */
 export async function groupFailures(view: RunView): Promise<Failures> {
+  const warmUpUs = (view.summary as Summary | null)?.warmUpUs ?? 0;
+  const isFailure = ({ outcome, askedUs }: RequestHead): boolean =>
+    outcome !== 'OK' && outcome !== OPEN && askedUs >= warmUpUs;
   const requests = new Map<string, FailureGroup>();
   const pods = new Map<string, FailureGroup>();
-  for await (const trace of view.traces(({ outcome }) => outcome !== 'OK' && outcome !== OPEN)) {
+  for await (const trace of view.traces(isFailure)) {
     const { clusters, models } = count(requests, trace, lastRejection(trace));
     if (!clusters.includes(trace.cluster)) clusters.push(trace.cluster);
     if (!models.includes(trace.model)) models.push(trace.model);
@@ -43,6 +51,20 @@ export async function groupFailures(view: RunView): Promise<Failures> {
   const sorted = (groups: Map<string, FailureGroup>): FailureGroup[] =>
     [...groups.values()].sort((left, right) => right.count - left.count);
   return { requests: sorted(requests), pods: sorted(pods) };
+}
+
+/** Counts the finished requests that were sent from `fromUs` until before `untilUs`, by OK or error code. */
+export function countOutcomes(
+  { heads, summary }: View,
+  fromUs: number,
+  untilUs: number,
+): Record<string, number> {
+  const firstUs = Math.max(fromUs, (summary as Summary | null)?.warmUpUs ?? 0);
+  const counts: Record<string, number> = {};
+  for (const { outcome, askedUs } of heads)
+    if (outcome !== OPEN && askedUs >= firstUs && askedUs < untilUs)
+      counts[outcome] = (counts[outcome] ?? 0) + 1;
+  return counts;
 }
 
 /** Returns the requests that other clusters refused because of unpaid bills. */
@@ -77,7 +99,7 @@ function lastRejection({ outcome, steps }: RequestTrace): Cause {
 
 function count(
   groups: Map<string, FailureGroup>,
-  { id, outcome, endedUs }: RequestTrace | PodTrace,
+  { id, outcome, askedUs, endedUs }: RequestTrace | PodTrace,
   { reason, code }: Cause,
 ): FailureGroup {
   const key = `${outcome} ${reason}`;
@@ -91,9 +113,11 @@ function count(
     ...(code !== undefined && { code }),
     clusters: [],
     models: [],
+    sentUs: [],
   };
   groups.set(key, group);
   group.count++;
+  group.sentUs.push(askedUs);
   group.lastUs = endedUs;
   return group;
 }

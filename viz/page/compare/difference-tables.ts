@@ -12,6 +12,7 @@ import type { Store } from '../store.ts';
 import { tableOf, type Cell, type Column } from '../table.ts';
 import type { Fate } from '../../../sim/world/watcher.ts';
 import { LOSS_REASONS } from '../../words/faults.ts';
+import { formatFigure } from '../../../formats/quantity-text.ts';
 import { measureServing } from '../../../sim/record/serving-measurements.ts';
 
 const MAX_ROWS = 200;
@@ -151,8 +152,7 @@ function resultsOf(
 
 function format(value: Result['value'], unit: string): string {
   if (typeof value !== 'number') return value ?? ABSENT;
-  const digits = Math.abs(value) < 0.01 ? { maximumSignificantDigits: 2 } : { maximumFractionDigits: 2 };
-  return `${value.toLocaleString('en-US', digits).replace('-', '−')} ${unit}`.trim();
+  return `${formatFigure(value)} ${unit}`.trim();
 }
 
 function panelOf(

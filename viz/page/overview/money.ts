@@ -1,4 +1,4 @@
-import { counted } from '../../../formats/quantity-text.ts';
+import { counted, formatPercent } from '../../../formats/quantity-text.ts';
 import type { DebtReport } from '../../../sim/people/economy/creditors.ts';
 import { findDebtRefusals, type FailureGroup } from '../../data/failures.ts';
 import { describeMonthLength, formatMoney } from '../../words/money.ts';
@@ -104,7 +104,7 @@ export function moneyTopic({ header, summary, endUs }: Evidence): Topic | null {
   const [poorest, richest] = [quintiles[0], quintiles.at(-1)!].map((one) =>
     one === undefined
       ? []
-      : say`${(one.sharePpm / 10_000).toFixed(1)} % of their income${isSkipping ? ` and skipped ${counted(one.forgone, 'request')}` : ''}`,
+      : say`${formatPercent(one.sharePpm, 1e6)} of their income${isSkipping ? ` and skipped ${counted(one.forgone, 'request')}` : ''}`,
   );
   const burden = say`poorest fifth of subscribers paid ${poorest}${isSkipping ? ' because of the price' : ''}; the richest fifth paid ${richest}.`;
   return {

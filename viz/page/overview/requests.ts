@@ -1,6 +1,6 @@
-import { counted } from '../../../formats/quantity-text.ts';
 import { findDebtRefusals, type FailureGroup } from '../../data/failures.ts';
-import { formatSpan } from '../../words/clock.ts';
+import { greatest } from 'd3';
+import { counted, formatLatency, formatPercent } from '../../../formats/quantity-text.ts';
 import { labelOf, reasonOf } from '../../words/outcomes.ts';
 import { MINOR_SHARE } from '../../words/ranking.ts';
 import { shortNodeName } from '../../words/sentences.ts';
@@ -9,8 +9,8 @@ import type { Evidence } from './evidence.ts';
 import { nameFault } from './faults.ts';
 import { clusterLink, listOf, say, timeLink, type Link, type Phrase, type Topic } from '../sentence.ts';
 
-/** Requests that end this soon after a fault still count as failing during it. */
-const RECOVERY_US = 10_000_000;
+/** A fault can also affect requests that were sent this long before it began, or after it ended. */
+const NEAR_US = 10_000_000;
 /** A fault is named if the failure rate during it is at least this many times the rate at other times. */
 const MIN_RATE_RATIO = 3;
 
@@ -24,18 +24,18 @@ export function requestsTopic(evidence: Evidence): Topic | null {
   const { header, summary, failures, faults } = evidence;
   const { total, answered, failed, open } = countRequests(evidence);
   if (total === 0) return null;
-  const share = Math.floor((1_000 * answered) / total) / 10;
-  const count = { text: counted(total, open === 0 ? 'request' : 'finished request'), view: 'requests' };
+  const link = { text: counted(total, open === 0 ? 'request' : 'finished request'), view: 'requests' };
+  const count = say`${link}${summary?.warmUpUs ? ' after the warm-up' : ''}`;
   const { p50 = null, p95 = null } = summary?.latencyMs ?? {};
   const latency =
     p50 === null || p95 === null
       ? ''
-      : `, with a median latency of ${formatSpan(p50 * 1_000)} (p95 ${formatSpan(p95 * 1_000)})${summary?.warmUpUs ? ' after the warm-up' : ''}`;
+      : `, with a median latency of ${formatLatency(p50)} s (p95 ${formatLatency(p95)} s)`;
   const rest = open === 0 ? [] : say` Another ${open} ${open === 1 ? 'was' : 'were'} still open at the end.`;
   const what =
     answered === total
       ? say`All ${count} were answered${latency}.${rest}`
-      : say`Of ${count}, ${answered} were answered (${String(share)} %)${latency}.${rest}`;
+      : say`Of ${count}, ${answered} were answered (${formatPercent(answered, total)})${latency}.${rest}`;
   const [group] = failures.requests;
   if (group === undefined) {
     const abroad = summary?.requests?.servedBy?.['federation'] ?? 0;
@@ -67,7 +67,7 @@ export function requestsTopic(evidence: Evidence): Topic | null {
     guarantees: GUARANTEES,
     what,
     why,
-    brief: say`Of ${count}, ${failed} failed (${String(Math.ceil((1_000 * failed) / total) / 10)} %).`,
+    brief: say`Of ${count}, ${failed} failed (${formatPercent(failed, total)}).`,
     opening: { view: isAboutLoad ? 'requests' : 'map' },
   };
 }
@@ -86,17 +86,9 @@ function countRequests({
 }: Evidence): Record<'total' | 'answered' | 'failed' | 'open', number> {
   const ok = frames.reduce((sum, { outcomes }) => sum + (outcomes['OK'] ?? 0), 0);
   const failed = failures.requests.reduce((sum, { count }) => sum + count, 0);
-  // The dashboard shows the whole run, but the summary leaves out a warm-up.
-  const whole = summary?.warmUpUs === undefined ? summary?.requests : undefined;
-  if (whole === undefined)
-    return {
-      total: ok + failed,
-      answered: ok,
-      failed,
-      open: summary === null ? 0 : (frames.at(-1)?.open ?? 0),
-    };
-  const { total, ok: answered, open = 0 } = whole;
-  return { total: total - open, answered, failed, open };
+  if (summary === null) return { total: ok + failed, answered: ok, failed, open: 0 };
+  const { total, ok: answered, open = 0 } = summary.requests;
+  return { total: total - open, answered, failed: total - open - answered, open };
 }
 
 export function exampleLink({ example, firstUs }: FailureGroup, kind = 'request'): Link {
@@ -124,44 +116,47 @@ function describeFailures({ header }: Evidence, group: FailureGroup, failed: num
 
 interface Cause {
   readonly fault: ShownFault;
-  /** The failures with the same error code during the fault, and in the whole run. */
+  /** The failures with the same error code that were sent during the fault, near it, and in the whole run. */
   readonly during: number;
+  readonly near: number;
   readonly total: number;
 }
 
-/** Finds the fault during which most failures with an error code happened, if they were much rarer at other times. */
-function findCause({ frames, faults, endUs }: Evidence, outcome: string): Cause | null {
+/** Finds the fault around which most failures with an error code were sent, if they were much rarer at other times. */
+function findCause({ failures, faults, endUs }: Evidence, outcome: string): Cause | null {
+  const sentUs = failures.requests.flatMap((group) => (group.outcome === outcome ? group.sentUs : []));
   const countIn = (fromUs: number, untilUs: number): number =>
-    frames.reduce(
-      (sum, { timeUs, outcomes }) =>
-        sum + (timeUs > fromUs && timeUs <= untilUs ? (outcomes[outcome] ?? 0) : 0),
-      0,
-    );
-  const total = countIn(-1, endUs);
+    sentUs.filter((timeUs) => timeUs >= fromUs && timeUs < untilUs).length;
+  const total = sentUs.length;
   const causes = faults.flatMap((fault) => {
-    const untilUs = Math.min((fault.untilUs ?? endUs) + RECOVERY_US, endUs);
-    const during = countIn(fault.atUs, untilUs);
-    const spanUs = untilUs - fault.atUs;
-    const isMarked = during > 0 && during * (endUs - spanUs) >= MIN_RATE_RATIO * (total - during) * spanUs;
-    return isMarked ? [{ fault, during, total }] : [];
+    const fromUs = Math.max(0, fault.atUs - NEAR_US);
+    const untilUs = Math.min((fault.untilUs ?? endUs) + NEAR_US, endUs);
+    const around = countIn(fromUs, untilUs);
+    const during = countIn(fault.atUs, fault.untilUs ?? endUs);
+    const spanUs = untilUs - fromUs;
+    const isMarked = around > 0 && around * (endUs - spanUs) >= MIN_RATE_RATIO * (total - around) * spanUs;
+    return isMarked ? [{ fault, during, near: around - during, total }] : [];
   });
-  return causes.sort((left, right) => right.during - left.during)[0] ?? null;
+  return greatest(causes, ({ during, near }) => during + near) ?? null;
 }
 
 function describeCause(
   { header }: Evidence,
   { outcome, models }: FailureGroup,
-  { fault, during, total }: Cause,
+  { fault, during, near, total }: Cause,
 ): Phrase {
+  const first = during || near;
   const which =
-    during === total
-      ? say`${total === 1 ? 'It' : 'They all'}`
-      : say`Of the ${total} “${labelOf(outcome)}” failures, ${during}`;
+    first === total
+      ? say`${total === 1 ? 'It was' : 'They were all'}`
+      : say`Of the ${total} “${labelOf(outcome)}” failures, ${first} ${first === 1 ? 'was' : 'were'}`;
+  const when = during === 0 ? 'just before or after' : 'during';
+  const others = during === 0 || near === 0 ? [] : say`, and ${near} just before or after it`;
   const hosts = header.nodes.filter((node) => node.models.includes(models[0]));
   const homes = [...new Set(hosts.map(({ cluster }) => cluster))];
   const isScarce = models.length === 1 && homes.length > 0 && homes.length < header.clusters.length;
   const model = isScarce
     ? say`; the requested model, ${shortNodeName(models[0])}, was installed only in ${listOf(homes.map((name) => clusterLink(header, name)))}`
     : [];
-  return say`${which} happened during or just after ${nameFault(header, fault)}${model}.`;
+  return say`${which} sent ${when} ${nameFault(header, fault)}${others}${model}.`;
 }

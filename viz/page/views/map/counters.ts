@@ -26,7 +26,7 @@ export class Counters {
   constructor({ store, side, signal }: ViewContext) {
     this.store = store;
     const heading = store.isLive ? 'all' : 'whole run';
-    this.requests = createTable('Requests', heading);
+    this.requests = createTable('Requests', store.summary?.warmUpUs ? 'after warm-up' : heading);
     this.pods = createTable('Pod requests', heading);
     const counters = side.querySelector('.counters')!;
     counters.append(this.requests, this.pods);
@@ -72,8 +72,7 @@ function podRowsOf(store: Store): Row[] {
 function rowsOf(store: Store): Row[] {
   const { summary, index, frames } = store;
   const newest = frames.length - 1;
-  // The summary leaves out a warm-up.
-  const requests = summary?.warmUpUs === undefined ? summary?.requests : undefined;
+  const requests = summary?.requests;
   const sumOf = (names: readonly string[], at: number): number =>
     names.reduce((sum, name) => sum + store.sumAt(name, at), 0);
   const { errors } = store;
@@ -96,7 +95,7 @@ function rowsOf(store: Store): Row[] {
   });
   return [
     row('total', 'submitted', 'total', totalAt(index), requests?.total ?? totalAt(newest)),
-    row('open', 'waiting', 'open', openAt(index), openAt(newest)),
+    row('open', 'waiting', 'open', openAt(index), requests?.open ?? openAt(newest)),
     row('ok', 'answered', 'sum', sumOf(PLACES, index), requests?.ok ?? sumOf(PLACES, newest)),
     ...PLACES.map((place) =>
       row(
@@ -114,7 +113,7 @@ function rowsOf(store: Store): Row[] {
         labelOfOutcome(store, code),
         'part',
         store.sumAt(code, index),
-        requests?.errors[code] ?? store.sumAt(code, newest),
+        requests === undefined ? store.sumAt(code, newest) : (requests.errors[code] ?? 0),
         `${code}: ${reasonOf(code)}`,
       ),
     ),
@@ -122,8 +121,7 @@ function rowsOf(store: Store): Row[] {
 }
 
 function refusedIn(store: Store, errors: readonly string[], newest: number): number {
-  if (store.summary === null || store.summary.warmUpUs !== undefined)
-    return errors.reduce((sum, code) => sum + store.sumAt(code, newest), 0);
+  if (store.summary === null) return errors.reduce((sum, code) => sum + store.sumAt(code, newest), 0);
   return Object.values(store.summary.requests.errors).reduce((sum, count) => sum + count, 0);
 }
 

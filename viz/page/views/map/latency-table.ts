@@ -1,5 +1,5 @@
 import { throttleFetch } from '../../polling.ts';
-import { formatSpan } from '../../../words/clock.ts';
+import { formatLatency } from '../../../../formats/quantity-text.ts';
 import type { Store } from '../../store.ts';
 import { ServerUnreachable } from '../../source/source.ts';
 
@@ -32,7 +32,7 @@ export function drawLatencies(store: Store, signal: AbortSignal): HTMLTableEleme
         const latencies = await store.source.latencies(store.positionUs);
         ROWS.forEach(([key], i) => {
           const spanUs = latencies[key];
-          cells[i].textContent = spanUs === null ? '–' : formatSpan(spanUs);
+          cells[i].textContent = formatMs(spanUs === null ? null : spanUs / 1_000);
         });
       } catch (error) {
         if (!(error instanceof ServerUnreachable)) throw error;
@@ -49,5 +49,5 @@ export function drawLatencies(store: Store, signal: AbortSignal): HTMLTableEleme
 }
 
 function formatMs(spanMs: number | null | undefined): string {
-  return typeof spanMs === 'number' ? formatSpan(spanMs * 1_000) : '–';
+  return typeof spanMs === 'number' ? `${formatLatency(spanMs)} s` : '–';
 }

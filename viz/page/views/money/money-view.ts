@@ -16,7 +16,7 @@ import { drawFlows, FLOW_LEGEND, flowData } from './flow-chart.ts';
 import { flowsOf } from './flows.ts';
 import { drawGauge, gaugeData, gaugeFigure } from './lifeline-gauge.ts';
 import './money.css';
-import { formatNumber } from '../../../../formats/quantity-text.ts';
+import { formatNumber, formatPercent } from '../../../../formats/quantity-text.ts';
 
 const PAUSE_MS = 1_000;
 
@@ -294,7 +294,7 @@ function listQuintiles(quintiles: readonly QuintileReport[], currency: string): 
         QUINTILES[fifth - 1],
         formatMoney(incomeMicros),
         formatMoney(paidMicros / people),
-        `${(sharePpm / 10_000).toFixed(1)} %`,
+        formatPercent(sharePpm, 1e6),
         ...[answered, forgone].map(formatNumber),
       ]),
   );
