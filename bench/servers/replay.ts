@@ -51,7 +51,7 @@ export function replay(
     parameters: { maxDeadline: '10min' },
     regions: { here: { label: 'Here', latitude: 0, longitude: 0 } },
     models: { llm: { memory: '1GB', reads: 1, writes: 1 } },
-    profiles: { [profile]: parse(library).profiles[profile] },
+    profiles: { [profile]: { ...parse(library).profiles[profile], model: 'llm' } },
     clusters: {
       lab: {
         region: 'here',

@@ -35,11 +35,14 @@ export function describePieces({ pieceUs }: { readonly pieceUs?: number }): stri
       ];
 }
 
-/** Warns of message loss, whose effect depends on the interval: a lost first piece is noticed only when the second arrives. */
+/** The effect of loss depends on the interval, because a lost first piece is noticed only when the second arrives. */
+export function losesMessages({ faults, network }: Pick<ResolvedScenario, 'faults' | 'network'>): boolean {
+  return network.lossPpm > 0 || faults.some(({ kind }) => kind === 'loss');
+}
+
+/** Under loss, pieces are coarse only if the scenario or fast mode chooses that. */
 export function listPieceWarnings(scenario: ResolvedScenario): Warning[] {
-  if (reportPieces(scenario).pieceUs === undefined) return [];
-  const { faults, network } = scenario;
-  if (network.lossPpm === 0 && !faults.some(({ kind }) => kind === 'loss')) return [];
+  if (reportPieces(scenario).pieceUs === undefined || !losesMessages(scenario)) return [];
   const text =
     'with coarse stream pieces, message loss delays first tokens more; set parameters.piece to 100ms to study loss';
   return [{ type: 'note', kind: 'coarse-pieces', text }];

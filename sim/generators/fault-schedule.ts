@@ -53,7 +53,7 @@ import {
 } from './profiles.ts';
 import { drawDegradedHosts } from './pods/degraded-hosts.ts';
 import { withAudits } from './audits.ts';
-import { withNeededBoards } from '../scenario/governance/bridge-removals.ts';
+import { withBoardsForBridges } from '../scenario/governance/needed-boards.ts';
 import { withBoards } from './boards.ts';
 import { drawIndependent, limitClockFaults, swarmOf } from './independent.ts';
 import {
@@ -388,7 +388,7 @@ export function underSchedule(
   };
   const recovery = skipsRecovery === true ? {} : { calm: scenario.calm ?? DEFAULT_RECOVERY };
   return planRecoveryPhase(
-    withNeededBoards({ ...applied, ...withoutLate(applied), ...recovery }),
+    withBoardsForBridges({ ...applied, ...withoutLate(applied), ...recovery }),
     scenario.calm === undefined,
   );
 }

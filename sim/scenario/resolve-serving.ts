@@ -5,6 +5,7 @@ import type { Problems } from './problems.ts';
 import type { ResolvedScenario, ResolvedWorkload } from './resolved.ts';
 import type { Cluster } from './schema.ts';
 import { resolveLimits } from './places/resolve-group.ts';
+import { SourcePath, type Source } from '../../formats/source.ts';
 import { formatDuration } from '../../formats/units.ts';
 import type { Item, SectionEntries, SectionReader } from './sections.ts';
 
@@ -67,12 +68,27 @@ export function listProfileNotes({ nodes }: ResolvedScenario): string[] {
   });
 }
 
+/** Refuses an objective that every answer would meet, however slow its tokens are. */
+export function checkTokenObjectives(scenario: ResolvedScenario, main: Source, problems: Problems): void {
+  const timed = scenario.workloads.filter(
+    ({ objective = scenario.objective }) => objective?.perTokenUs !== undefined,
+  );
+  if (timed.some(({ streaming }) => (streaming?.streamedPpm ?? 0) > 0)) return;
+  if (timed.some(({ objective = scenario.objective }) => objective?.firstTokenUs === undefined))
+    problems.addOfKey(
+      new SourcePath(main, ['objective']),
+      'objective.perToken times only streams, and none of its requests is streamed',
+      '"streamed: 100%" on the users or the trace',
+    );
+}
+
 export function listServingNotes(scenario: ResolvedScenario): string[] {
   const { workloads, nodes, clusters, warmUpUs, pods, agents } = scenario;
   const notes: string[] = [];
   const noteMissing = (metric: string, key: string, all: readonly { readonly name: string }[]): void => {
     const more = all.length > 1 ? ` and ${all.length - 1} more` : '';
-    if (all.length > 0) notes.push(`${metric} leaves out ${all[0].name}${more}; set "${key}" there`);
+    if (all.length > 0)
+      notes.push(`the total ${metric} is not reported; set "${key}" on ${all[0].name}${more}`);
   };
   const servers = nodes.filter(({ compute }) => compute !== null);
   const unmetered = servers.filter(({ accelerator }) => accelerator?.power === undefined);

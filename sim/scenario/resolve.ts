@@ -1,7 +1,7 @@
 import { readParameters, parametersSchema } from './base/parameters-schema.ts';
 import { checkTimers } from './base/timer-limits.ts';
 import { DEFAULT_PARAMETERS, type Parameters } from '../../core/schema/parameters.ts';
-import { streamsOnlyTraces, TRACE_PIECE_US } from '../base/stream-pieces.ts';
+import { losesMessages, streamsOnlyTraces, TRACE_PIECE_US } from '../base/stream-pieces.ts';
 import { MAX_MODELS } from '../../core/schema/manifest.ts';
 import { checkAggregateLevel, checkMessageLevel } from './fidelity-checks.ts';
 import { membersSchema } from './aggregate/members-schema.ts';
@@ -13,7 +13,7 @@ import type { Problems } from './problems.ts';
 import { recoveryPhaseSchema, expectSchema } from './expect/expect-schema.ts';
 import { resolveRecoveryPhase, resolveExpect } from './expect/resolve-expect.ts';
 import { federationGovernanceSchema } from './governance/governance-schema.ts';
-import { withNeededBoards } from './governance/bridge-removals.ts';
+import { resolveBoards } from './governance/needed-boards.ts';
 import { listIdleDecisions } from './governance/idle-decisions.ts';
 import { resolveGovernance } from './governance/resolve-governance.ts';
 import { economySchema } from './economy/economy-schema.ts';
@@ -40,6 +40,7 @@ import { dropEmptyGroups, resolveUsers } from './resolve-users.ts';
 import { resolveBills } from './economy/resolve-bills.ts';
 import {
   checkCarbon,
+  checkTokenObjectives,
   listProfileNotes,
   listServingNotes,
   resolveObjective,
@@ -84,8 +85,6 @@ import { resolveClusterPolicies } from './places/cluster-policies.ts';
 import { resolveTimes } from './resolve-times.ts';
 import { resolveObservers } from './resolve-observers.ts';
 import { describeDecimals } from './decimal-points.ts';
-import { MAX_ADMITTED } from '../../core/documents/documents.ts';
-import { listModelMismatches } from './models/profile-warnings.ts';
 import { FilePrices } from './aggregate/todays-prices.ts';
 
 type Operators = NonNullable<Cluster['operators']>;
@@ -107,7 +106,6 @@ export function resolveSections(
   const start = reader.required('start', shape.start);
   const startsWithinUs = reader.required('startsWithin', shape.startsWithin) ?? 0;
   const boards = reader.required('boards', shape.boards);
-  const hasBoards = boards === true;
   const sharing =
     reader.required('sharedAccounts', shape.sharedAccounts) === true
       ? ({ hasSharedAccounts: true } as const)
@@ -155,7 +153,6 @@ export function resolveSections(
     problems,
   });
   checkClusters(reader.main, clusters, nodes, peerings, models, problems);
-  if (hasBoards) checkBoards(clusters, nodes, problems);
   const changed = readParameters(reader.single('parameters', parametersSchema)?.value ?? {});
   checkTimers(changed, new SourcePath(reader.main, ['parameters']), { durationUs, nodes, problems });
   const billed = { ...DEFAULT_PARAMETERS, ...defaultBilling(durationUs, changed), ...changed };
@@ -214,7 +211,10 @@ export function resolveSections(
   if (problems.isAggregate) checkAggregateLevel(reader.main, problems);
   if (problems.list.length > 0) return null;
   const hasTracePieces =
-    !problems.isAggregate && changed.pieceUs === undefined && streamsOnlyTraces(workloads);
+    !problems.isAggregate &&
+    changed.pieceUs === undefined &&
+    streamsOnlyTraces(workloads) &&
+    !losesMessages({ faults, network: network! });
   const stated: ResolvedScenario = {
     format: 1,
     name: name!,
@@ -241,7 +241,6 @@ export function resolveSections(
     nodes: [...nodes.values()].flatMap((ofCluster) => ofCluster!),
     ...(computers.length > 0 ? { computers } : {}),
     ...(startsWithinUs > 0 ? { startsWithinUs } : {}),
-    ...(hasBoards ? { hasBoards } : {}),
     ...sharing,
     peerings,
     ...(rollouts.length > 0 ? { rollouts } : {}),
@@ -262,14 +261,12 @@ export function resolveSections(
     ...(recovery === null ? {} : { calm: recovery }),
     ...observers,
   };
-  const scenario = boards === false || problems.isAggregate ? stated : withNeededBoards(stated);
+  const hasBoards = resolveBoards(boards ?? undefined, stated, reader.main, problems);
+  const scenario: ResolvedScenario = hasBoards ? { ...stated, hasBoards } : stated;
+  if (!problems.isAggregate) checkTokenObjectives(scenario, reader.main, problems);
   const aggregate = problems.isAggregate ? resolveAggregate(reader, scenario, filePrices, problems) : {};
   const { notes, decimals } = problems;
-  notes.push(
-    ...listProfileNotes(scenario),
-    ...listModelMismatches(scenario, profiles),
-    ...listSlotNotes(scenario),
-  );
+  notes.push(...listProfileNotes(scenario), ...listSlotNotes(scenario));
   if (!problems.isAggregate) notes.push(...listServingNotes(scenario), ...listIdleDecisions(scenario));
   if (decimals.size > 0) notes.push(describeDecimals(decimals));
   const excerptNotes = notes.filter((note) => problems.excerptNotes.has(note));
@@ -349,23 +346,6 @@ function checkClusters(
     value.exports.forEach((model, i) => {
       if (!models.has(model)) problems.addUnknown(place.at('exports', i), 'model', model, models.keys());
     });
-  }
-}
-
-function checkBoards(
-  clusters: SectionEntries<Cluster>,
-  nodes: ReturnType<typeof resolveNodes>,
-  problems: Problems,
-): void {
-  for (const { name, place, value } of clusters.values()) {
-    if ((value?.detector ?? 'swim') !== 'swim')
-      problems.add(place.at('detector'), 'boards need a member list', 'swim, or "boards: false"');
-    if ((nodes.get(name)?.length ?? 0) > MAX_ADMITTED)
-      problems.addOfKey(
-        place.at('nodes'),
-        `a board admits at most ${MAX_ADMITTED} nodes`,
-        'fewer nodes, or "boards: false"',
-      );
   }
 }
 

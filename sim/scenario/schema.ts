@@ -342,7 +342,7 @@ export const scenarioSchema = mapField(
       START_KINDS,
     ).optional(),
     boards: flagField(
-      'Whether operators sign admissions, renewals and peerings on a board that the nodes replicate, as in a pilot. Otherwise nodes receive them already signed. Default false, unless a proposal removes a bridge.',
+      'Whether operators sign admissions, renewals and peerings on a board that the nodes replicate, as in a pilot. Otherwise nodes receive them already signed. Default false, unless a proposal removes a node, changes the operators or the threshold, or requires audits.',
     ).optional(),
     sharedAccounts: flagField(
       "Whether a cluster's first users also own its agents and pods, with one account for all. Default false: each group has its own people.",

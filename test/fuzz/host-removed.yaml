@@ -2,6 +2,8 @@
 scenario: host-removed
 seed: 1
 duration: 90s
+# Two thirds of the fuzz seeds still use boards.
+boards: false
 include: [../../scenarios/regions.yaml, ../../scenarios/machines.yaml]
 
 clusters:

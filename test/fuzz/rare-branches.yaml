@@ -1,6 +1,8 @@
 # Reaches the branches that random fault schedules of the shipped scenarios reach rarely or never.
 scenario: rare-branches
 duration: 60s
+# Two thirds of the fuzz seeds still use boards.
+boards: false
 start: settled
 include: [regions.yaml, models.yaml, machines.yaml, llm-demand.yaml]
 

@@ -152,9 +152,9 @@ function checkOptions({ isFast, calm }: ResolvedScenario, options: CheckOptions)
     throw new RangeError(
       'the scenario has its own recovery phase; remove its calm section, or omit recovery',
     );
-  // This is no error, because released versions accept unknown options.
-  for (const key of Object.keys(options).filter((one) => !OPTIONS.includes(one)))
-    process.emitWarning(`checkProperty ignores the unknown option ${key}; use one of ${OPTIONS.join(', ')}`);
+  const unknown = Object.keys(options).find((key) => !OPTIONS.includes(key));
+  if (unknown !== undefined)
+    throw new RangeError(`unknown option ${unknown}; use one of ${OPTIONS.join(', ')}`);
 }
 
 function schedulesFor(scenario: ResolvedScenario, options: CheckOptions): fc.Arbitrary<Storm> {

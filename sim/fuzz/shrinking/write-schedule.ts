@@ -19,6 +19,7 @@ import { withNodeFields, withGroupFields, writeComputer } from '../../scenario/p
 import { writeCatalogue, writeModel } from './write-catalogue.ts';
 import { withEconomies } from '../../scenario/economy/write-economy.ts';
 import { withGovernance } from '../../scenario/governance/write-governance.ts';
+import { findProposalForBoards } from '../../scenario/governance/needed-boards.ts';
 import { writeDuration, writeShare } from '../../../formats/write-quantities.ts';
 import { writePeering } from '../../scenario/places/write-peerings.ts';
 import { inlineData } from '../../scenario/inline-data.ts';
@@ -50,7 +51,8 @@ export function writeUnderSchedule(
     ...(schedule.deciding === undefined ? {} : withGovernance(written, schedule.deciding)),
   };
   delete raw['swarm'];
-  if (schedule.hasBoards === true) raw['boards'] = true;
+  if (applied.hasBoards === true) raw['boards'] = true;
+  else if (findProposalForBoards(applied) !== undefined) raw['boards'] = false;
   if (schedule.hasSharedAccounts === true) raw['sharedAccounts'] = true;
   if (schedule.variant !== undefined) Object.assign(raw, writeVariant(raw, schedule.variant));
   if (duplicatePpm !== undefined)

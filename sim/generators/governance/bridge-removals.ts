@@ -1,5 +1,5 @@
 import { MS_US, SECOND_US } from '../../../core/kernel/time.ts';
-import { allowsBoards, removesBridge } from '../../scenario/governance/bridge-removals.ts';
+import { allowsBoards, removesBridge } from '../../scenario/governance/needed-boards.ts';
 import type { ResolvedScenario, ResolvedSwarm } from '../../scenario/resolved.ts';
 import { randomStream } from '../base/random-streams.ts';
 import { withProposals, type TimedChange } from './authority.ts';

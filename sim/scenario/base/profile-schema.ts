@@ -81,9 +81,7 @@ const cacheLayersField = z
 
 export const profileSchema = mapField('The times of one model on one kind of machine, by batch.', {
   about: textField('The source of the measurements.').optional(),
-  model: textField(
-    'The model that these times belong to. Using them for another gives a warning.',
-  ).optional(),
+  model: textField('The model that these times belong to. A node cannot use them for another.').optional(),
   estimate: textField(
     'Marks the times as estimated, and describes their accuracy. Results repeat it.',
   ).optional(),

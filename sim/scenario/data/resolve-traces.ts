@@ -11,6 +11,7 @@ import {
 import type { ResolvedWorkload } from '../resolved.ts';
 import type { Item } from '../sections.ts';
 import type { SourcePath } from '../../../formats/source.ts';
+import { counted } from '../../../formats/quantity-text.ts';
 import { formatDuration, NEVER_US } from '../../../formats/units.ts';
 import { shareOrigins, simulatedUs, type LoneTrace, type Timeline } from './clock.ts';
 import type { Texts } from '../../../formats/csv/csv.ts';
@@ -159,6 +160,7 @@ function resolveTrace(
     const outside = isAggregate ? describeUnread(file) : describeOutside(file, untilUs, durationUs);
     if (file.rows.count === 0 && (value.file !== undefined || isAggregate))
       throw new DataError(0, `no row is inside the run: ${outside.join('; ')}`);
+    if (!isAggregate) checkExcerpt(file, value, untilUs, durationUs);
     const notes = isAggregate ? file.listLogNotes(name) : file.listNotes(name);
     problems.notes.push(...outside.map((note) => `${name}: ${note}`), ...notes);
     if (!isAggregate) for (const note of outside) problems.excerptNotes.add(`${name}: ${note}`);
@@ -194,9 +196,11 @@ function resolveTrace(
           : builder.finish(lengthUs, people, isPacked)),
       };
     });
-    if (value.resample !== undefined && (hasSessions || hasPrefixes))
-      problems.notes.push(
-        `${name}: resampling repeats and reorders prompts, which distorts the hits of a prefix cache`,
+    if (value.resample !== undefined && (hasSessions || hasPrefixes) && hasPrefixCache(context))
+      problems.addOfKey(
+        place.at('resample'),
+        'resampling repeats prompts, which would add hits in the prefix cache',
+        'no "resample", or no "session" and "prefix" under "columns"',
       );
     if (isTable && value.resample !== undefined)
       problems.notes.push(`${name}: aggregate mode ignores "resample"`);
@@ -250,6 +254,11 @@ function tabulate(
   const sums = sumByUser(builder.rows(), count, billing.lifelineOf(cluster), dayOf);
   const untilUs = until ?? Math.max(durationUs, billing.monthUs);
   return { fromUs: from, untilUs, ...demandOfMembers({ periodUs, ...sums }) };
+}
+
+function hasPrefixCache({ nodes, problems }: WorkloadContext): boolean {
+  const all = [...nodes.values()].flatMap((ofCluster) => ofCluster ?? []);
+  return !problems.isAggregate && all.some(({ accelerator }) => accelerator?.prefixCache !== undefined);
 }
 
 export function hasGateway(cluster: string, { nodes }: WorkloadContext): boolean {
@@ -332,12 +341,29 @@ function describeUnread({ early, late, rows }: TraceFile): string[] {
   return [...some(early, 'before "start"'), ...some(late, 'after "period"')];
 }
 
-function describeOutside(
-  { early, late, rows, span, timeline }: TraceFile,
-  untilUs: number,
-  durationUs: number,
-): string[] {
-  const neededUs = Math.ceil((simulatedUs(timeline, span.max) + 1 + durationUs - untilUs) / 1e6) * 1e6;
+/** Returns the duration, in seconds, of a run that replays the last row and then rests as long as this one. */
+function neededSecondsOf({ span, timeline }: TraceFile, untilUs: number, durationUs: number): number {
+  return Math.ceil((simulatedUs(timeline, span.max) + 1 + durationUs - untilUs) / 1e6);
+}
+
+/**
+ * An `until`, or a run that is shorter than the trace, chooses an excerpt. If the run is as long as the trace, only the
+ * default pauses at its start and end drop rows, so this throws DataError.
+ */
+function checkExcerpt(file: TraceFile, { until }: Trace, untilUs: number, durationUs: number): void {
+  const { late, span, timeline } = file;
+  const lengthUs = simulatedUs(timeline, span.max) - timeline.fromUs;
+  if (late === 0 || until !== undefined || lengthUs > durationUs) return;
+  const stop = `${untilUs / 1e6}s`;
+  throw new DataError(
+    0,
+    `the replay would stop at ${stop}, before the last ${counted(late, 'row')}, to leave time for the answers; ` +
+      `set "duration: ${neededSecondsOf(file, untilUs, durationUs)}s" to replay every row, or add "until: ${stop}" to the trace`,
+  );
+}
+
+function describeOutside(file: TraceFile, untilUs: number, durationUs: number): string[] {
+  const { early, late, rows, span, timeline } = file;
   const beginsLate = early + rows.count === 0 && timeline.kind === 'elapsed time';
   const some = (count: number): string =>
     `${count} of ${early + rows.count + late} rows ${count === 1 ? 'is' : 'are'} not replayed`;
@@ -346,7 +372,7 @@ function describeOutside(
     ...(late === 0
       ? []
       : [
-          `${some(late)} (after the replay stops at ${formatDuration(untilUs)}); a complete replay needs a duration of ${neededUs / 1e6}s`,
+          `${some(late)} (after the replay stops at ${formatDuration(untilUs)}); a complete replay needs a duration of ${neededSecondsOf(file, untilUs, durationUs)}s`,
         ]),
     ...(beginsLate ? [`to begin at the first row, add "start: ${Math.floor(span.min / 1e6)}s"`] : []),
   ];

@@ -2,6 +2,7 @@ import { formatBytes } from '../../../formats/quantity-text.ts';
 import { coversRegion } from '../../../core/schema/regions.ts';
 import type { Problems } from '../problems.ts';
 import type { Profile } from '../base/profile-schema.ts';
+import { checkProfileUse } from '../models/profile-models.ts';
 import type { ResolvedCosts, ResolvedNode } from '../resolved.ts';
 import type { Cluster, Group, Model, Region, Template } from '../schema.ts';
 import { TRUST_LEVELS, type TrustLevel } from '../base/domain-fields.ts';
@@ -238,6 +239,17 @@ function profileOf(
     if (!models.has(model)) problems.addUnknown(placeOfOthers.at(model), 'model', model, models.keys(), true);
     return find(name, placeOfOthers.at(model)).map((one) => [model, one] as const);
   });
+  for (const key of ['models', 'follows'] as const)
+    for (const model of fields.all[key] ?? []) {
+      const paired = new Map(Object.entries(modelProfiles ?? {})).get(model);
+      const use = {
+        model,
+        profile: paired ?? main,
+        isPaired: paired !== undefined,
+        place: fields.placeOf(key),
+      };
+      checkProfileUse(use, { profiles, models, problems });
+    }
   const profile = find(main, place).at(0);
   return {
     ...(profile && { profile }),

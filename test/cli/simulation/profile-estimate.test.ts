@@ -86,18 +86,14 @@ describe('watershed profile --gpu', function () {
     expect((await watershed('run monthly.yaml')).text).to.include('profile server is an estimate');
   });
 
-  it('gives a note only if a profile serves another model', () => {
-    const notesWith = (fields: string) => {
+  it('writes a profile that is refused for another model', () => {
+    const load = (fields: string) => () => {
       writeFileSync(join(folder, 'other.yaml'), SCENARIO.replace('count: 1', fields));
-      return (loadScenario(join(folder, 'other.yaml')).notes ?? []).join();
+      return loadScenario(join(folder, 'other.yaml'));
     };
-    const mismatch = 'llama3-8b-rtx4090 is for meta/llama-3.1-8b, so my-llm gets';
-    expect(notesWith('count: 1')).to.equal('');
-    expect(notesWith('profile: llama3-8b-rtx4090')).to.include(mismatch);
-    expect(notesWith('modelProfiles: { my-llm: llama3-8b-rtx4090 }')).to.include(mismatch);
-    expect(notesWith('profile: llama3-8b-rtx4090, modelProfiles: { my-llm: server }')).not.to.include(
-      'is for',
-    );
+    expect(load('count: 1')().notes).to.equal(undefined);
+    expect(load('models: [meta/llama-3.1-8b]')).to.throw('times of my-llm, not of meta/llama-3.1-8b');
+    expect(load('profile: llama3-8b-rtx4090, modelProfiles: { my-llm: server }')).not.to.throw();
   });
 
   it("downloads only config.json, and accepts a user's GPU", async () => {

@@ -74,6 +74,7 @@ describe('a cluster that its operators govern', () => {
        nodes: { gateway: 1, index: 1, late: { like: index, joins: 14s }, asked: { like: index, joins: 3s, approvedAfter: 1s } },
        governance: { from: 1s, ballot: 3s, proposals: [{ at: 6s, name: out, remove: 2, for: [1, 2] }] }`,
       `duration: 25s
+       boards: false
        orders: [{ at: 1s, supplyDocuments: coop/index-1 }]`,
     );
     const { config, membership } = find(world, 'index-1').node;

@@ -49,12 +49,14 @@ describe('the interval between stream pieces', () => {
     ).to.deep.equal([1e5, 5e6]);
   });
 
-  it('gets a warning only if it is coarse and there is loss', () => {
+  it('stays fine under loss, and gets a note if the scenario makes it coarse', () => {
     const fault = (text: string) => `faults: [{ at: 20s, ${text} }]`;
     const link = 'between: [fr/a100-1, fr/gateway-1]';
     for (const more of ['network: { loss: 1% }', fault(`for: 30s, loss: { ${link}, chance: 5% }`)]) {
-      expect(simulate(replay(more)).summary().warnings?.join(), more).to.include('parameters.piece');
-      expect(listPieceWarnings(replay(`${more}\n${FINE}`)), more).to.deep.equal([]);
+      expect(replay(more).parameters.pieceUs, more).to.equal(100_000);
+      expect(listPieceWarnings(replay(more)), more).to.deep.equal([]);
+      const coarse = simulate(replay(`${more}\nparameters: { piece: 5s }`));
+      expect(coarse.summary().warnings?.join(), more).to.include('parameters.piece');
     }
     for (const text of ['for: 2s, crash: fr/a100-1', 'for: 2s, pause: fr/a100-1', `cut: { ${link} }`])
       expect(listPieceWarnings(replay(fault(text))), text).to.deep.equal([]);

@@ -184,20 +184,18 @@ describe('checkProperty', function () {
     }
   });
 
-  it('reports options that cannot take effect', async () => {
+  it('reports options that cannot take effect', () => {
     for (const [options, text] of [
       [{ generators: 'all' }, 'generators must be'],
       [{ failOn: true }, 'failOn must be'],
       [{ adversaries: -1 }, 'adversaries must be'],
       [{ generators: 'fuzz', scripted: true }, 'omit scripted'],
       [{ recovery: false }, 'omit recovery'],
+      [{ failsOn: 'all' }, 'unknown option failsOn'],
     ] as const)
       expect(
         messageOf(town('calm: { at: 20s, within: 30s }'), undefined, options as CheckOptions),
       ).to.contain(text);
-    const warned = once(process, 'warning');
-    checkProperty(town(), undefined, { runs: 1, failsOn: 'all' } as CheckOptions);
-    expect(String(await warned)).to.contain('unknown option failsOn');
   });
 });
 

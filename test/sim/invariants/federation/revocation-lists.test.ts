@@ -45,7 +45,9 @@ describe('R5.2-7: a partner', function () {
   });
 
   it('violates removals-delivered if boards are turned off, because nobody then tells it', () => {
-    const { checker } = run(60, 'boards: false\n');
+    const { hasBoards, ...withoutBoards } = loadScenarioText(TEXT, 'last-bridge.yaml');
+    expect(hasBoards).to.equal(true);
+    const { checker } = simulate(withoutBoards, { untilUs: 60e6 });
     expect(checker.counts()['removals-delivered']!.violated).to.be.above(0);
   });
 
