@@ -21,7 +21,7 @@ export function objectiveOf(scenario: ResolvedScenario, workload: number): Resol
   return scenario.workloads[workload].objective ?? scenario.objective;
 }
 
-/** Returns null if there is no objective, or if the request is open or was cancelled. A failure misses the objective. */
+/** Returns null if there is no objective, or if the request is open or was cancelled. A failure or a cut answer misses it. */
 export function isWithinObjective(
   request: UserRequest,
   scenario: ResolvedScenario,
@@ -32,6 +32,7 @@ export function isWithinObjective(
   if (objective === undefined || code < 0 || isCancelled) return null;
   return (
     code === OK &&
+    request.isCut !== true &&
     endedUs - askedUs <= (objective.latencyUs ?? Infinity) &&
     (firstTokenUs ?? endedUs) - askedUs <= (objective.firstTokenUs ?? Infinity) &&
     (timePerToken(request) ?? 0) <= (objective.perTokenUs ?? Infinity)

@@ -44,7 +44,7 @@ import { hostViews } from '../invariants/support/host-views.ts';
  * - `pass`: every check succeeded.
  * - `violated`: an invariant or expectation failed.
  * - `stalled`: a request, goal or recovery did not finish in time.
- * - `unknown`: the run stopped before the scenario's end, or a warning makes its figures invalid.
+ * - `unknown`: the run stopped before the scenario's end, its figures are invalid, or it lost something beyond the fault model.
  * - `vacuous`: something that the scenario must exercise never happened.
  * - `nondeterministic`: two runs with the same seed differed.
  */

@@ -6,9 +6,9 @@ import { isInScope, Outcomes } from '../people/users/request-totals.ts';
 import type { UserRequest } from '../people/users/user-request.ts';
 import type { World } from '../world/world.ts';
 
-/** Returns the success rate of completed requests, in ppm. */
-export function successRatePpm({ ended, latencyUs }: Outcomes): number {
-  return ended === 0 ? 0 : Math.floor((latencyUs.count * 1_000_000) / ended);
+/** Returns the success rate of completed requests, in ppm. An answer that was cut short is no success. */
+export function successRatePpm({ ended, cut, latencyUs }: Outcomes): number {
+  return ended === 0 ? 0 : Math.floor(((latencyUs.count - cut) * 1_000_000) / ended);
 }
 
 export function percent(ppm: number): string {

@@ -1,5 +1,6 @@
 /** The longest context of one request on a node, and the requests that reached it. */
 import { compareTexts } from '../../core/kernel/texts.ts';
+import { isWarmUp } from '../base/token-timings.ts';
 import type { UserRequest } from '../people/users/user-request.ts';
 import type { ResolvedNode } from '../scenario/resolved.ts';
 import type { World } from '../world/world.ts';
@@ -46,13 +47,16 @@ export class ContextLimitHits {
     if (nowUs >= (scenario.warmUpUs ?? -Infinity)) this.add('prompts-refused', node, limit);
   }
 
-  /** Only a delivered answer counts, because a job may fail or be cancelled before it reaches the limit. */
-  onMeasuredRequest({ answer, outputTokens, want }: UserRequest): void {
-    if (answer === null || answer.generatedTokens >= outputTokens) return;
+  /** Returns true if a limit cut the answer. Only a delivered one counts, because a job may end before it reaches the limit. */
+  recordCut(request: UserRequest): boolean {
+    const { answer, outputTokens, want } = request;
+    if (answer === null || answer.generatedTokens >= outputTokens) return false;
     const node = this.world.machines.find(({ peer }) => peer === answer.servedBy)?.spec;
-    if (node === undefined) return;
+    if (node === undefined) return false;
     const limit = contextLimitOf(node, want.model);
-    if (want.contextTokens + answer.generatedTokens === limit.tokens) this.add('answers-cut', node, limit);
+    if (want.contextTokens + answer.generatedTokens !== limit.tokens) return false;
+    if (!isWarmUp(request, this.world.scenario)) this.add('answers-cut', node, limit);
+    return true;
   }
 
   private add(effect: ContextLimitHit['effect'], { cluster }: ResolvedNode, limit: ContextLimit): void {

@@ -99,7 +99,6 @@ export class ServingMeter {
       if (isGood === true) meter.warmUp.good++;
       return;
     }
-    this.contextLimitHits.onMeasuredRequest(request);
     this.hasExpiredStreams ||= isExpiredStream(request);
     if (request.code !== OK || request.firstTokenUs === null) return;
     meter.firstTokenUs.add(request.firstTokenUs - request.askedUs);

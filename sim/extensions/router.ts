@@ -153,7 +153,7 @@ export function listRoutingWarnings({ scenario, machines }: World): Warning[] {
       : [];
   });
   return [...new Set(names)].map((name) => ({
-    type: 'invalid',
+    type: 'note',
     kind: 'routing-input',
     text:
       `routing policy "${name}": it read maxTokens, which is 0 because the requests set no limit; ` +

@@ -6,6 +6,9 @@ import type { ContextLimit, ContextLimitHit } from '../devices/context-limit.ts'
 import type { Warning } from '../base/warnings.ts';
 import type { World } from '../world/world.ts';
 
+/** If more answers are cut, the percentiles describe a lighter workload than the scenario's. */
+const TOLERATED_CUT_PERCENT = 1;
+
 const REMEDIES: Readonly<Record<ContextLimit['key'], string>> = {
   contextLimit: 'Raise contextLimit if the model supports a longer context',
   kvCapacity: 'Raise kvCapacity by quantising the model or its cache, or by giving each server more GPUs',
@@ -13,16 +16,24 @@ const REMEDIES: Readonly<Record<ContextLimit['key'], string>> = {
 
 /** The texts have no measured figures, so that a study can list all its affected variants in one line. */
 export function listLimitWarnings(world: World): Warning[] {
-  return [...world.serving.contextLimitHits.list().map(describeHit), ...listStreamWarnings(world)];
+  const { cut, latencyUs } = world.users.measured.all;
+  const isCutOften = cut > (TOLERATED_CUT_PERCENT * latencyUs.count) / 100;
+  const hits = world.serving.contextLimitHits.list();
+  return [...hits.map((hit) => describeHit(hit, isCutOften)), ...listStreamWarnings(world)];
 }
 
-function describeHit({ effect, cluster, key, tokens }: ContextLimitHit): Warning {
-  const opening = `${effect === 'answers-cut' ? 'answers were cut short' : 'prompts were refused'} in ${cluster}: ${key} allows ${tokens} tokens for a prompt and its answer`;
-  const text =
-    effect === 'answers-cut'
-      ? `${opening}. Cut answers count as successes and take less time, so the service looks too good. ${REMEDIES[key]}; otherwise shorten the prompts or set maxTokens`
-      : `${opening}. Prompts of that length or more fail with INVALID_REQUEST, and more servers do not help. ${REMEDIES[key]}; otherwise shorten the prompts`;
-  return { type: effect === 'answers-cut' ? 'invalid' : 'result', kind: effect, text };
+function describeHit({ effect: kind, cluster, key, tokens }: ContextLimitHit, isCutOften: boolean): Warning {
+  const cause = `in ${cluster}: ${key} allows ${tokens} tokens for a prompt and its answer`;
+  const remedy = `${REMEDIES[key]}; otherwise shorten the prompts`;
+  if (kind === 'prompts-refused') {
+    const effect = 'Prompts of that length or more fail with INVALID_REQUEST, and more servers do not help';
+    return { type: 'result', kind, text: `prompts were refused ${cause}. ${effect}. ${remedy}` };
+  }
+  const effect = isCutOften
+    ? `Over ${TOLERATED_CUT_PERCENT}% of the answers were cut, so the latencies and the load are too low`
+    : 'Cut answers miss the objective and okAtLeast';
+  const text = `answers were cut short ${cause}. ${effect}. ${remedy} or set maxTokens`;
+  return { type: isCutOften ? 'invalid' : 'result', kind, text };
 }
 
 function listStreamWarnings({ scenario, serving, users, nowUs }: World): Warning[] {

@@ -73,9 +73,9 @@ export interface ServingFigures {
   readonly slotHours?: number;
   /** Prompt tokens read, including cached ones. Absent in older runs. */
   readonly promptTokens?: number;
-  /** The energy of the compute nodes that have a `power`. */
+  /** The energy of the compute nodes. Null unless each has a `power`. */
   readonly energyKwh: number | null;
-  /** The emissions of that energy in the clusters that have a `carbon` intensity, as CO2e. */
+  /** The emissions of that energy, as CO2e. Null unless each cluster with compute nodes has a `carbon` intensity. */
   readonly carbonKg: number | null;
 }
 
@@ -99,6 +99,8 @@ export function listServingInputs({
       nodes.filter(({ accelerator }) => accelerator?.[key] !== undefined).map(({ cluster }) => cluster),
     );
   const powered = clustersWith('power');
+  for (const { cluster, compute, accelerator } of nodes)
+    if (compute !== null && accelerator?.power === undefined) powered.delete(cluster);
   const limited = clustersWith('kvCapacity');
   const cached = clustersWith('prefixCache');
   const judged = new Set(workloads.filter((one) => one.objective).map(({ cluster }) => cluster));
@@ -121,6 +123,13 @@ export function reportServing(world: World): ServingReport {
   const { activeUs } = serving;
   const counters = serving.readMeasured();
   const inputs = listServingInputs(scenario);
+  const hasServers = scenario.clusters.map(({ name }) =>
+    scenario.nodes.some(({ cluster, compute }) => cluster === name && compute !== null),
+  );
+  // A sum that leaves out some servers would fall whenever work moves to them.
+  const isComplete = (input: ServingInput, clusters: readonly number[]): boolean =>
+    (input !== 'power' && input !== 'carbon') ||
+    clusters.every((i) => !hasServers[i] || inputs[i].includes(input));
   const figuresOf = (
     clusters: readonly number[],
     demand: DemandCounts,
@@ -131,7 +140,7 @@ export function reportServing(world: World): ServingReport {
     perTokenMs: mergeTimes(clusters.map((i) => serving.clusters[i].perTokenUs)),
     ...deriveFigures(
       sumCounters(clusters.map((i) => counters[i])),
-      clusters.flatMap((i) => inputs[i]),
+      clusters.flatMap((i) => inputs[i]).filter((input) => isComplete(input, clusters)),
       activeUs,
       own.map((request) => judgeOpenRequest(request, scenario, world.nowUs)),
     ),

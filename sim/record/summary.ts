@@ -26,14 +26,14 @@ import { findSinglePoints } from '../base/topology.ts';
 import { Outcomes } from '../people/users/request-totals.ts';
 import { isWarmUp } from '../base/token-timings.ts';
 import { VERSION } from '../../core/node/version.ts';
-import { listRunWarnings } from './run-warnings.ts';
+import { judgeRun, listRunWarnings } from './run-warnings.ts';
 import { isServing, reportServing, type ServingReport } from './serving.ts';
 import type { World } from '../world/world.ts';
 import { measureExtensions } from '../extensions/measure.ts';
 import type { MetricValue } from '../extensions/metric.ts';
 import type { Distribution } from '../base/distribution.ts';
 import { reportFastMode, type FastReport } from '../base/fast-mode.ts';
-import { withholdPass, type Warning } from '../base/warnings.ts';
+import type { Warning } from '../base/warnings.ts';
 import { reportPieces } from '../base/stream-pieces.ts';
 
 /** Latency percentiles of successful requests, in ms. They are null if no request succeeded, and within 0.05 % above 20,000 requests. */
@@ -228,7 +228,7 @@ export function summarize(
     seed: scenario.seed,
     version: VERSION,
     digest: world.digest(),
-    ...withholdPass({ verdict, reasons }, warnings),
+    ...judgeRun({ verdict, reasons }, warnings),
     ...(checker === null ? {} : { checks: checksOf(scenario) }),
     ...(warnings.length > 0 ? { warnings: warnings.map(({ text }) => text), typedWarnings: warnings } : {}),
     ...(beyondModel === undefined ? {} : { beyondModel }),

@@ -1,10 +1,9 @@
 import { planRecoveryPhase } from '../generators/base/recovery-phase.ts';
-import { withholdPass } from '../base/warnings.ts';
 import { findBeyondModel } from '../checks/beyond-model.ts';
 import { Checker, type Verdict } from '../checks/checker.ts';
 import { CheckerFirst } from '../checks/checker-first.ts';
 import { withChecks, type Checks } from '../checks/suspensions.ts';
-import { listRunWarnings } from '../record/run-warnings.ts';
+import { judgeRun, listRunWarnings } from '../record/run-warnings.ts';
 import { summarize, type Summary } from '../record/summary.ts';
 import { FRAME_PERIOD_US, Recorder, type Reel } from '../record/recorder.ts';
 import type { ResolvedScenario } from '../scenario/resolved.ts';
@@ -128,11 +127,10 @@ export class Simulation {
     this.recorder?.close(this.world);
   }
 
-  /** Returns the verdict of the run so far. A run whose figures are invalid gets `unknown` in place of `pass`. */
+  /** Returns the verdict of the run so far. Invalid figures, or a loss beyond the fault model, turn `pass` into `unknown`. */
   verdict(): { verdict: Verdict; reasons: string[] } {
     const warnings = listRunWarnings(this.world, findBeyondModel(this.world, this.checker.invariants));
-    const { verdict, reasons } = withholdPass(this.verdictOfChecks(), warnings);
-    return { verdict, reasons: [...reasons] };
+    return judgeRun(this.verdictOfChecks(), warnings);
   }
 
   /** @internal Returns the verdict of the checks alone, for the search for failures. Here `unknown` always means a stopped run. */

@@ -8,6 +8,8 @@ import type { UserRequest } from './user-request.ts';
 /** The outcomes of a set of finished requests. */
 export class Outcomes {
   ended = 0;
+  /** The answers that a server's limit cut short. `counts` has them under OK. */
+  cut = 0;
   /** By OK or error code. */
   readonly counts: Record<string, number> = {};
   /** The latencies of the successful requests. */
@@ -15,16 +17,18 @@ export class Outcomes {
 
   static sum(parts: readonly Outcomes[]): Outcomes {
     const sum = new Outcomes();
-    for (const { ended, counts, latencyUs } of parts) {
+    for (const { ended, cut, counts, latencyUs } of parts) {
       sum.ended += ended;
+      sum.cut += cut;
       for (const [name, count] of Object.entries(counts)) sum.counts[name] = (sum.counts[name] ?? 0) + count;
       sum.latencyUs.merge(latencyUs);
     }
     return sum;
   }
 
-  add({ code, askedUs, endedUs }: UserRequest): void {
+  add({ code, askedUs, endedUs, isCut }: UserRequest): void {
     this.ended++;
+    if (isCut === true) this.cut++;
     this.counts[ERROR_CODES[code]] = (this.counts[ERROR_CODES[code]] ?? 0) + 1;
     if (code === OK) this.latencyUs.add(endedUs - askedUs);
   }

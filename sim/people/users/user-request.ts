@@ -46,6 +46,8 @@ export interface UserRequest {
   /** −1 while the request is open, then OK or an error code. */
   code: number;
   answer: kinds.Answer | null;
+  /** Set if the server's context limit or KV cache cut the answer short. */
+  isCut?: boolean;
   /** The refusal as its user sees it: `detail` is in English, and `reason` has the code. */
   refused:
     | (Omit<kinds.Refused, 'detail'> & { readonly detail: string; readonly reason?: CodedReason })

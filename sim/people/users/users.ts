@@ -300,6 +300,7 @@ export class Users implements Population {
       endedUs: 0,
       code: -1,
       answer: null,
+      isCut: false,
       refused: null,
     };
     this.log.add(request);
@@ -381,6 +382,7 @@ export class Users implements Population {
     request.code = code;
     request.endedUs = this.world.nowUs;
     request.answer = answer;
+    request.isCut = this.world.serving.contextLimitHits.recordCut(request);
     request.refused = refused && {
       ...refused,
       detail: explain(refused.detail),

@@ -238,7 +238,7 @@ users: [{ in: north, people: 1, rate: 30/min, demand: chat, until: 21s, asks: [{
 faults: [{ at: 20s, for: 12ms, clock: { nodes: north/hub-c-1, offset: -12370513us } }]`);
     const simulation = simulate(scenario);
     expect(simulation.summary().requests.errors).to.deep.equal({});
-    expect(simulation.verdict().verdict).to.equal('pass');
+    expect(simulation.verdictOfChecks().verdict).to.equal('pass');
   });
 });
 

@@ -63,9 +63,9 @@ describe('the fault model', () => {
       chunksPpm: 1e6,
       keysPpm: 0,
     };
-    const { reasons, warnings } = simulate({ ...scenario, parameters, faults: [crash, damage] }).summary();
-    expect(reasons).to.deep.equal([]);
-    expect(warnings!.join()).to.include('writes-survive');
+    const { verdict, reasons } = simulate({ ...scenario, parameters, faults: [crash, damage] }).summary();
+    expect(verdict).to.equal('unknown');
+    expect(reasons.join()).to.include('Lost beyond the fault model (writes-survive)');
   });
 
   it('includes one lost disk after a handover, unless no second host was eligible', () => {
@@ -172,8 +172,9 @@ describe('the fault model', () => {
   });
 
   it('tells a scenario beyond it which guarantees lapsed, and what was lost', () => {
-    const { verdict, beyondModel, warnings } = run([wipe(45, 0, 1, 2)]).summary();
-    expect(verdict).to.equal('pass');
+    const { verdict, reasons, beyondModel, warnings } = run([wipe(45, 0, 1, 2)]).summary();
+    expect(verdict).to.equal('unknown');
+    expect(reasons.join('\n')).to.include('Lost beyond the fault model (writes-survive)');
     expect(beyondModel!.lapsed).to.include('writes-survive').and.not.include('pods-at-home');
     expect(beyondModel!.losses.filter(({ invariant }) => invariant === 'writes-survive')).to.have.length(2);
     expect(warnings![0]).to.match(

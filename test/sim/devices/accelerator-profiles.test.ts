@@ -12,7 +12,7 @@ const MS = 1_000;
 /** Runs a scenario under all invariants. */
 function run(...args: Parameters<typeof scenarioOf>) {
   const simulation = simulate(scenarioOf(...args));
-  expect(simulation.verdict().reasons).to.deep.equal([]);
+  expect(simulation.verdictOfChecks().reasons).to.deep.equal([]);
   return simulation.world;
 }
 

@@ -16,7 +16,7 @@ function run(users: object[], profile: object, sections: object = {}) {
   const simulation = simulate(
     scenarioOf(users, { profiles: { gpu: { ...TIMES, ...profile } }, ...sections }),
   );
-  expect(simulation.verdict().reasons).to.deep.equal([]);
+  expect(simulation.verdictOfChecks().reasons).to.deep.equal([]);
   return { requests: simulation.world.users.requests, summary: simulation.summary() };
 }
 

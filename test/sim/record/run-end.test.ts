@@ -54,7 +54,7 @@ describe('requests that are open at the end of a run', () => {
     const verdictOf = (p95: string): string =>
       summaryOf(users, { tokens: 2_001, expect: { levels: [{ ok: '100%', p95 }] } }).verdict;
     expect(verdictOf('25s')).to.equal('violated');
-    expect(verdictOf('30s')).to.equal('pass');
+    expect(verdictOf('30s')).to.equal('unknown');
   });
 
   it('give a warning, unless the run was stopped early', () => {

@@ -88,8 +88,14 @@ describe('serving metrics', () => {
   });
 
   it('come with a note if an input cannot take effect', () => {
-    const notes = scenarioOf([ask(10_000)], { ...inputs, gpu: {} }).notes!.join('\n');
-    expect(notes).to.contain('energy leaves out lab/gpu-1').and.contain('streamed: 100%');
+    const notes = scenarioOf([ask(10_000)], {
+      ...inputs,
+      gpu: {},
+      objective: { firstToken: '1s' },
+    }).notes!.join('\n');
+    expect(notes)
+      .to.contain('total energy is not reported; set "power" on lab/gpu-1')
+      .and.contain('streamed: 100%');
   });
 
   it('agree with the requests that extensions see, on generated workloads', () => {

@@ -82,11 +82,11 @@ describe('fast mode', function () {
     expect(() => simulate(longStreams(), { fast: true, checks: 'all' })).to.throw(/skips most checks/);
   });
 
-  it('passes a run that ends during a healthy stream, as the full simulation does', () => {
+  it('finds no fault in a run that ends during a healthy stream, as the full simulation does', () => {
     for (const fast of [false, true]) {
-      const { verdict, requests } = simulate(longStreams(), { fast }).summary();
-      expect(requests.open).to.be.above(0);
-      expect(verdict).to.equal('pass');
+      const simulation = simulate(longStreams(), { fast });
+      expect(simulation.summary().requests.open).to.be.above(0);
+      expect(simulation.verdictOfChecks().verdict).to.equal('pass');
     }
   });
 
