@@ -216,6 +216,7 @@ export function storedAggregateRun(scenario: ResolvedScenario, result: Aggregate
     seed,
     digest,
     verdict,
+    ...(verdict === 'violated' && { violations: result.violations! }),
     reason: reasons[0] ?? '',
     measurements,
     ...(decided && { decided }),

@@ -2,11 +2,12 @@
 import type { Metric } from './metric.ts';
 
 const ADOPTION = /(^|: )adopted .+, %$/;
+export const CLUSTER_SEATS = /^(?!operator \d+ of ).+: seats won$/;
 
 /** The kinds of decision metric, the most specific first. A name may start with a cluster or another body. */
 const DECISIONS = [
   ADOPTION,
-  /^(?!operator \d+ of ).+: seats won$/,
+  CLUSTER_SEATS,
   /: seats won$/,
   /(^|: )captured, %$/,
   /(^|: )blocked, %$/,

@@ -27,7 +27,10 @@ export interface VariantReport extends RunLabel {
   readonly pieceUs?: number;
   /** Variants share this number if their scenarios set the same amount of demand. Absent if the study did not record it. */
   readonly demandGroup?: number;
-  readonly runs: readonly Pick<RunResult, 'run' | 'seed' | 'digest' | 'verdict' | 'missedRevenues'>[];
+  readonly runs: readonly Pick<
+    RunResult,
+    'run' | 'seed' | 'digest' | 'verdict' | 'violations' | 'missedRevenues'
+  >[];
   /** The warnings of its runs. Absent if the study did not record them. */
   readonly warnings?: readonly VariantWarning[];
   /** Set if a run has a warning of type `invalid`. The differences that involve the variant are then null. */
@@ -141,11 +144,12 @@ export function reportResults(
         ...(demandGroup === undefined ? {} : { demandGroup }),
         runs: results[i]
           .filter((one) => one !== null)
-          .map(({ run, seed, digest, verdict, missedRevenues }) => ({
+          .map(({ run, seed, digest, verdict, violations, missedRevenues }) => ({
             run,
             seed,
             digest,
             verdict,
+            ...(violations !== undefined && { violations }),
             ...(missedRevenues && { missedRevenues }),
           })),
         warnings: countWarnings(results[i]),

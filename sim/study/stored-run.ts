@@ -1,5 +1,6 @@
 import { simulateAggregate } from '../aggregate/simulation.ts';
 import type { Warning } from '../base/warnings.ts';
+import { countViolations } from '../base/violations.ts';
 import { hashScenario } from '../scenario/hash.ts';
 import type { ResolvedScenario } from '../scenario/resolved.ts';
 import { TABLES } from '../tables/all.ts';
@@ -16,6 +17,8 @@ export interface RunResult {
   readonly seed: number;
   readonly digest: string;
   readonly verdict: string;
+  /** The number of failed checks of invariants, if the verdict is `violated`. It is 0 if only an expectation was missed. */
+  readonly violations?: number;
   /** The verdict's first reason, or an empty string. */
   readonly reason: string;
   /** The scenario's notes and the run's warnings. */
@@ -89,6 +92,7 @@ export function storedRunOf(record: RunRecord, spool = new RowSpool()): StoredRu
     seed: scenario.seed,
     digest: summary.digest,
     verdict: summary.verdict,
+    ...(summary.verdict === 'violated' && { violations: countViolations(summary)! }),
     reason: summary.reasons[0] ?? '',
     warnings: [...listNotes(scenario), ...(summary.typedWarnings ?? [])],
     measurements: measureRun(summary),

@@ -1,14 +1,18 @@
 /** The decision with which the explorer opens, over all seeds of the chosen settings. */
-import { greatest, groups, mean, sum } from 'd3-array';
+import { greatest, groups, sum } from 'd3-array';
+import type { VoteRecord } from '../../sim/aggregate/records.ts';
 import { FIRST_TARIFF } from '../../sim/aggregate/tariff-name.ts';
 import { listDecisions } from '../figures/aggregate-summary.ts';
-import { describeBasis, describeMisses } from '../figures/bill-basis.ts';
-import { countMembers, findFeatured } from '../figures/bills.ts';
+import { describeMisses } from '../figures/bill-basis.ts';
+import { findFeatured } from '../figures/bills.ts';
 import { counted } from '../figures/chart.ts';
 import { capitalize, listSome, quoteTariff, unnumbered } from '../figures/names.ts';
 import { findDecidingVote, votersOf, type Decision } from '../figures/tariff-decision.ts';
+import { isElection } from '../figures/vote-decision.ts';
 import type { ExploredRun, PairedRuns } from './plan.ts';
 import { formatFigure } from '../../formats/quantity-text.ts';
+
+const MAX_WINNERS = 6;
 
 /** The runs that end with the same tariffs. */
 export interface Winner {
@@ -73,41 +77,69 @@ function describeMissedRuns(runs: readonly ExploredRun[]): string[] {
 /** Returns null if the runs decide nothing. "Why" describes the first run with the most frequent outcome. */
 export function describeDecision(runs: PairedRuns): Decision | null {
   const { chosen } = runs;
-  if (!hasTariffChoice(runs)) return describeVotes(chosen);
+  if (!hasTariffChoice(runs)) return describeVotes(runs);
   const [winner, ...others] = listWinners(chosen);
   const what = [...describeMissedRuns(chosen), describeWinner(winner, chosen.length)];
   if (others.length > 0)
     what.push(`Otherwise: ${listSome(others.map((one) => `${one.label} (${one.runs.length})`))}.`);
+  what.push(...describeElections(runs));
   const example = winner.runs.find(({ tariffChoices }) => tariffChoices !== undefined);
   if (example === undefined) return { what, why: [] };
   const [{ decision }] = listDecisions(example);
   const choices = example.tariffChoices!;
   const outcome = decision.what[describeMisses(choices, example.currency).length];
   const reasons = winner.isToday ? [outcome, decision.why[0]] : decision.why.slice(0, 1);
-  const adopted = choices.filter((one) => one.adopted !== null).map(findFeatured);
-  if (adopted.some(({ cohorts }) => countMembers(cohorts) > 0))
-    reasons.push(describeBasis(adopted, example.currency));
   return { what, why: [`With seed ${example.seed}:`, ...reasons.filter((one) => one !== undefined)] };
 }
 
-/** Describes votes on other subjects than tariffs. */
-function describeVotes(runs: readonly ExploredRun[]): Decision | null {
-  const example = runs.find((run) => listDecisions(run).length > 0);
+/** Describes elections, and votes on other subjects than tariffs. */
+function describeVotes(runs: PairedRuns): Decision | null {
+  const example = runs.chosen.find((run) => listDecisions(run).length > 0);
   if (example === undefined) return null;
-  const countOf = (test: (outcome: string) => boolean): string =>
-    formatFigure(mean(runs, ({ votes }) => sum(votes, ({ outcome }) => Number(test(outcome))))!);
-  const passed = runs.flatMap(({ votes }) =>
-    votes.filter(({ outcome }) => outcome === 'passed').map(({ proposal }) => unnumbered(proposal, votes)),
+  const [{ decision }] = listDecisions(example);
+  return {
+    what: [...describeElections(runs), ...describeMotions(runs.chosen)],
+    why: decision.why.length === 0 ? [] : [`With seed ${example.seed}:`, ...decision.why],
+  };
+}
+
+/** Names the winners of seats, and those of the baseline if they differ. */
+function describeElections({ baseline, chosen }: PairedRuns): string[] {
+  const [usual, winners] = [baseline, chosen].map(listElected);
+  if (usual === winners) return winners === '' ? [] : [`The operators elect ${winners}.`];
+  return [`The operators elect ${winners || 'nobody'}.`, `In the baseline, they elect ${usual || 'nobody'}.`];
+}
+
+/** Lists everyone who wins a seat, by the number of runs in which they do. Empty if nobody does. */
+function listElected(runs: readonly ExploredRun[]): string {
+  const names = runs.flatMap(({ votes }) => [...new Set(votes.flatMap(({ elected = [] }) => elected))]);
+  const wins = groups(names.sort(), (name) => name).map(([name, own]) => ({ name, count: own.length }));
+  return groups(wins, ({ count }) => count)
+    .sort(([a], [b]) => b - a)
+    .map(([count, own]) => {
+      const winners = listSome(
+        own.map(({ name }) => name),
+        MAX_WINNERS,
+      );
+      return `${winners} in ${count} of ${counted(runs.length, 'run')}`;
+    })
+    .join('; ');
+}
+
+function describeMotions(runs: readonly ExploredRun[]): string[] {
+  const motionsOf = ({ votes }: ExploredRun): VoteRecord[] =>
+    votes.filter((vote) => vote.outcome !== 'not counted' && !isElection(vote));
+  const total = sum(runs, (run) => motionsOf(run).length);
+  if (total === 0) return [];
+  const passed = runs.flatMap((run) =>
+    motionsOf(run)
+      .filter(({ outcome }) => outcome === 'passed')
+      .map(({ proposal }) => unnumbered(proposal, run.votes)),
   );
   const counts = groups(passed, (name) => name);
   const most = greatest(counts, ([, own]) => own.length)?.[1].length;
   const names = counts.filter(([, own]) => own.length === most).map(([name]) => `“${name}”`);
   const often = names.length === 0 ? '' : `, most often ${listSome(names)}`;
-  const [{ decision }] = listDecisions(example);
-  return {
-    what: [
-      `On average, the operators adopt ${countOf((one) => one === 'passed')} of ${countOf((one) => one !== 'not counted')} proposals in a run${often}.`,
-    ],
-    why: decision.why.length === 0 ? [] : [`With seed ${example.seed}:`, ...decision.why],
-  };
+  const [adopted, proposed] = [passed.length, total].map((count) => formatFigure(count / runs.length));
+  return [`On average, the operators adopt ${adopted} of ${proposed} proposals in a run${often}.`];
 }

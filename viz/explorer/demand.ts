@@ -43,8 +43,11 @@ function hasSameDemand(one: ExploredRun, other: ExploredRun): boolean {
   });
 }
 
-/** Returns a sentence if the chosen settings change people's demand, and otherwise null. */
+/** Returns a sentence if the chosen settings change people's demand or the months that count, and otherwise null. */
 export function explainChangedDemand({ baseline, chosen }: PairedRuns): string | null {
+  // People also leave and cash also moves without any change, so only the same months can be compared.
+  if (chosen.some((run, i) => run.period !== baseline[i].period))
+    return 'These runs cover other months than the baseline, so differences from it are not gains or losses from a policy.';
   const isSame = chosen.every(
     (run, i) => run.preferences === baseline[i].preferences && hasSameDemand(baseline[i], run),
   );

@@ -43,6 +43,10 @@ export function meanOf(runs: readonly RunOutline[], name: string): number | unde
   return bandOf(runs.map((run) => valueOf(run, name)))?.[0];
 }
 
+export function hasValue(runs: readonly RunOutline[], name: string): boolean {
+  return meanOf(runs, name) !== undefined;
+}
+
 export function metricOf(runs: readonly RunOutline[], name: string): Metric | undefined {
   for (const { measurements } of runs)
     for (const { metric } of measurements) if (metric.name === name) return metric;

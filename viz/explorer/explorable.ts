@@ -1,6 +1,7 @@
 /** A scenario with controls. The command line uses it to check the controls, and the page's worker to run them. */
 import { sum } from 'd3-array';
 import { parseSource, problemOfFile, SourcePath, type Source } from '../../formats/source.ts';
+import { countWarmUpMonths } from '../../sim/aggregate/calendar.ts';
 import { hasUnequalUse } from '../../sim/aggregate/measurements.ts';
 import { simulateAggregate, type AggregateResult } from '../../sim/aggregate/simulation.ts';
 import type { ResolvedUse } from '../../sim/extensions/definition.ts';
@@ -11,6 +12,7 @@ import { resolveScenarioText, type ScenarioFiles } from '../../sim/scenario/reso
 import type { ResolvedScenario } from '../../sim/scenario/resolved.ts';
 import { ScenarioError } from '../../sim/scenario/scenario-error.ts';
 import type { Setting } from '../../sim/scenario/settings.ts';
+import { CLUSTER_SEATS } from '../../sim/study/decision-metrics.ts';
 import { marksOf } from '../figures/marks.ts';
 import { QUANTITIES } from '../figures/months.ts';
 import { describePreferences } from './demand.ts';
@@ -89,7 +91,8 @@ export class Explorable {
     const hasPeople = clusters.length > 0;
     const charts = choose('charts', hasPeople ? QUANTITIES.map(({ name }) => name) : [], DEFAULT_CHARTS);
     const names = run.measurements.map(({ metric }) => metric.name);
-    const metrics = choose('metrics', names, hasPeople ? SERVICE_METRICS : VOTE_METRICS);
+    const seats = names.filter((name) => CLUSTER_SEATS.test(name));
+    const metrics = choose('metrics', names, hasPeople ? SERVICE_METRICS : [...seats, ...VOTE_METRICS]);
     if (problems.list.length > 0) throw new ScenarioError(problems.list);
     const coverageOf = (name: string): string | undefined => metricOf([run], name)!.coverage;
     const headlines = [...FIRST_HEADLINES, ...metrics, ...LAST_HEADLINES].flatMap(
@@ -156,6 +159,7 @@ export function describeRun(scenario: ResolvedScenario, result: AggregateResult)
     marks: marksOf(result, scenario),
     hasUnequalUse: hasUnequalUse(scenario),
     preferences: describePreferences(scenario),
+    period: `${countWarmUpMonths(scenario)} to ${result.months.at(-1)?.month}`,
     behaviours,
   };
 }

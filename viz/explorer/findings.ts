@@ -133,18 +133,23 @@ export function describeRange(plan: Plan, { control, runs }: Scan): RangeFinding
   });
 }
 
+/** Says in how many runs each cluster leaves or fails, with the chosen settings and in the baseline. */
+export function describeEvents(plan: Plan, { baseline, chosen }: PairedRuns): string[] {
+  return listEvents(plan, [...chosen, ...baseline]).map(({ clause, monthIn }) => {
+    const [before, after] = [baseline, chosen].map((own) => own.flatMap((run) => monthIn(run) ?? []));
+    const usual = baseline === chosen ? '' : ` (baseline: ${before.length})`;
+    const when = after.length === 0 ? '' : `, in month ${[...new Set(extent(after))].join(' to ')}`;
+    return `${clause} in ${after.length} of ${chosen.length} runs${usual}${when}.`;
+  });
+}
+
 /** Describes the runs with the chosen settings, and their differences from the baseline. */
 export function describeChoice(plan: Plan, runs: PairedRuns): string[] {
   const { baseline, chosen } = runs;
-  const isChanged = baseline !== chosen;
-  if (isChanged && chosen.every(({ digest }, i) => digest === baseline[i].digest))
+  if (baseline !== chosen && chosen.every(({ digest }, i) => digest === baseline[i].digest))
     return ['These settings change nothing: every run equals the baseline.'];
-  const events = listEvents(plan, [...chosen, ...baseline]).map(({ clause, monthIn }) => {
-    const [before, after] = [baseline, chosen].map((own) => own.flatMap((run) => monthIn(run) ?? []));
-    const when = after.length === 0 ? '' : `, in month ${[...new Set(extent(after))].join(' to ')}`;
-    return `${clause} in ${after.length} of ${chosen.length} runs${isChanged ? ` (baseline: ${before.length})` : ''}${when}.`;
-  });
-  const sentences = [...events, ...describeGains(plan, runs), ...describeLevy(plan, chosen)];
+  const events = describeEvents(plan, runs);
+  const sentences = [...events, ...describeGains(plan, runs), ...describeLevy(plan, runs.chosen)];
   return events.length > 0 ? sentences : [...sentences, ...describeMetrics(plan, runs)];
 }
 

@@ -42,6 +42,8 @@ export interface ExploredRun extends AggregateResult {
   readonly hasUnequalUse: boolean;
   /** Equal for two runs whose people value answers alike. */
   readonly preferences: string;
+  /** Equal for two runs whose metrics cover the same months. */
+  readonly period: string;
   /** The behaviours in force, each with its parameters. */
   readonly behaviours: readonly string[];
 }

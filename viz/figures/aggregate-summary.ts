@@ -8,11 +8,10 @@ import { explainIncomes, hasIncomes } from './incomes.ts';
 import { describeTariffDecision, type Decision } from './tariff-decision.ts';
 import { describeVoteDecision } from './vote-decision.ts';
 import { formatFigure } from '../../formats/quantity-text.ts';
-import { MINOR_SHARE, rank, type Matter, type Ranked } from '../words/ranking.ts';
+import { MINOR_SHARE, rank, type Finding, type Matter } from '../words/ranking.ts';
 import { describeShortfall, findShortfall } from '../words/shortfalls.ts';
 
-export interface Sentence extends Ranked {
-  readonly text: string;
+export interface Sentence extends Finding {
   /** The section with the evidence, and the monthly quantity to show there. */
   readonly section: 'bills' | 'months' | 'quintiles' | 'votes' | 'metrics';
   readonly quantity?: string;

@@ -15,7 +15,7 @@ function isPassed({ outcome }: VoteRecord): boolean {
 }
 
 /** Only an election passes without a count of its supporters. */
-function isElection(vote: VoteRecord): boolean {
+export function isElection(vote: VoteRecord): boolean {
   return isPassed(vote) && vote.wantedBy === null;
 }
 

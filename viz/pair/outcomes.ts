@@ -1,12 +1,8 @@
 /** Compares the verdicts, elections and votes of two runs of either fidelity. */
 import type { Pair } from '../../sim/run/divergence.ts';
 import { listOf } from '../words/lists.ts';
-import type { Ranked } from '../words/ranking.ts';
+import type { Finding } from '../words/ranking.ts';
 import { describeShortfall, findShortfall, type JudgedRun } from '../words/shortfalls.ts';
-
-export interface Contrast extends Ranked {
-  readonly text: string;
-}
 
 export interface Vote {
   readonly body: string;
@@ -15,7 +11,7 @@ export interface Vote {
   readonly elected?: readonly string[] | undefined;
 }
 
-export function compareVerdicts(runs: Pair<JudgedRun>): Contrast[] {
+export function compareVerdicts(runs: Pair<JudgedRun>): Finding[] {
   const shortfalls = runs.map(findShortfall);
   const [a, b] = shortfalls;
   if (a !== undefined && a.predicate === b?.predicate) return [{ ...a, text: `Both runs ${a.predicate}.` }];
@@ -25,7 +21,7 @@ export function compareVerdicts(runs: Pair<JudgedRun>): Contrast[] {
 }
 
 /** Describes the first election with other winners, and the first vote with another outcome. */
-export function compareVotes([a, b]: Pair<readonly Vote[]>): (Contrast & { readonly body: string })[] {
+export function compareVotes([a, b]: Pair<readonly Vote[]>): (Finding & { readonly body: string })[] {
   const pairs = b.flatMap((after) => {
     const before = a.find(({ body, proposal }) => body === after.body && proposal === after.proposal);
     return before === undefined ? [] : { before, after };

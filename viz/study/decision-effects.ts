@@ -23,15 +23,6 @@ export interface Change {
 const LARGE_CHANGE = 0.25;
 const MAX_RELATED = 2;
 
-export function variesGovernance({ variants }: StudyReport): boolean {
-  const paths = new Set(variants.flatMap(({ settings }) => Object.keys(settings)));
-  return [...paths].some(
-    (path) =>
-      path.split('.').includes('governance') &&
-      variants.some(({ settings }) => settings[path] !== variants[0].settings[path]),
-  );
-}
-
 /** Returns the size of a change as a share of the votes, or in seats. */
 function extentOf({ metric, difference }: Change): number {
   return Math.abs(difference.mean) / (metric.unit === '%' ? 100 : 1);

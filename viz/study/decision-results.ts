@@ -56,7 +56,7 @@ export function describeAdoptions(
   return listLargest(parts);
 }
 
-/** Returns a sentence for each tariff that missed equal revenue in some run. A study must open with these. */
+/** Returns a sentence for each tariff that missed equal revenue in some run. */
 export function describeMissedRevenues({ variants }: StudyReport, nameOf: NameOf): string[] {
   const all = variants.flatMap(({ runs }) => runs.flatMap(({ missedRevenues = [] }) => missedRevenues));
   return [...new Set(all.map(({ tariff }) => tariff))].map((name) => {

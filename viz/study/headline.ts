@@ -1,6 +1,6 @@
 /** Finds a study's main result, and states it in a sentence. */
 import { greatest, least } from 'd3-array';
-import { isAdoption, isDecision, isWelfare } from '../../sim/study/decision-metrics.ts';
+import { isAdoption, isDecision } from '../../sim/study/decision-metrics.ts';
 import { companionOf, labelOf, type Metric } from '../../sim/study/metric.ts';
 import type { StudyReport, VariantReport } from '../../sim/study/report.ts';
 import { isObjectiveShare } from '../../sim/study/sizing.ts';
@@ -18,7 +18,6 @@ import {
   describeChangedDecisions,
   explainSubject,
   findRelated,
-  variesGovernance,
   type Change,
   type NameOf,
 } from './decision-effects.ts';
@@ -30,6 +29,9 @@ import {
 } from './decision-results.ts';
 import { describeSizing } from './fleet-answer.ts';
 import { describeValidVariants } from './invalid-variants.ts';
+import { compareMetrics, matterOf } from './metric-matters.ts';
+import { describeLosses, describeShortfalls } from './run-outcomes.ts';
+import { rank, type Finding } from '../words/ranking.ts';
 import { formatFigure } from '../../formats/quantity-text.ts';
 
 /** The metrics of aggregate mode that count exits and insolvencies, in total or for one cluster. */
@@ -38,6 +40,13 @@ const MAX_OTHER_DEPARTURES = 3;
 
 /** `factors` label the settings beside each answer of a study that varies the size of a fleet. */
 export function findHeadline(study: StudyReport, nameOf: NameOf, factors: readonly Factor[]): Headline {
+  // A violation counts even in a variant whose figures are invalid.
+  const violations = describeShortfalls(study, nameOf).filter(({ matter }) => matter === 'invariant');
+  const result = findResult(study, nameOf, factors);
+  return { ...result, text: [...violations, result].map(({ text }) => text).join(' ') };
+}
+
+function findResult(study: StudyReport, nameOf: NameOf, factors: readonly Factor[]): Headline {
   const { metrics, comparisons, sizing } = study;
   const effect = describeValidVariants(study, nameOf, (valid) => findMainEffect(valid, nameOf));
   if (sizing === undefined) return effect;
@@ -65,7 +74,7 @@ function findMainEffect(study: StudyReport, nameOf: NameOf): Headline {
         ? comparisons.metrics.includes(name) && (isNarrowed || !isDetail)
         : name === precision.metric || name === target?.total,
     )
-    .sort((a, b) => rankOf(a) - rankOf(b));
+    .sort(compareMetrics);
   const differs = ({ name }: Metric): boolean =>
     new Set(variants.flatMap(({ measures }) => measures[name]?.mean ?? [])).size > 1;
   // The price of a tariff that nobody pays is the subject only if nothing else differs.
@@ -104,31 +113,39 @@ function findMainEffect(study: StudyReport, nameOf: NameOf): Headline {
           clusters,
           nameOf,
         ));
-  // Winners can differ under every seed while no mean does, for example in a lottery.
-  const decisions =
-    describeChangedDecisions(study, 'winners', nameOf) ||
-    [
-      change === undefined ? describeChangedDecisions(study, 'outcomes', nameOf) : '',
-      toSentence(describeWinners(study, variants)),
-    ]
-      .join(' ')
-      .trim();
-  const isEffectFirst = change?.difference.isSignificant === true || departures.length > 0;
-  const adoptions = describeTariffs(study, change, nameOf);
+  const matter = departures.length > 0 ? 'loss' : isDecision(metric) ? 'decision' : matterOf(metric);
+  const isClear = change?.difference.isSignificant === true;
   const isAboutIncome = metrics.some((one) => isByIncome(one) && effect.includes(subjectOf(one)));
-  const sentences = [
-    ...describeMissedRevenues(study, nameOf),
-    // An exit or insolvency matters more than the tariff.
-    ...(departures.length > 0
-      ? [effect, adoptions, decisions]
-      : [adoptions, ...(isEffectFirst ? [effect, decisions] : [decisions, effect])]),
-    isAboutIncome ? study.incomes : '',
-  ].filter(Boolean);
+  const findings = rank([
+    ...describeShortfalls(study, nameOf).filter((one) => one.matter === 'expectation'),
+    ...(departures.length > 0 ? [] : describeLosses(study, nameOf)),
+    ...describeDecisions(study, change, nameOf),
+    { matter, text: isAboutIncome ? `${effect} ${study.incomes ?? ''}`.trim() : effect },
+    // Winners who are the same in all variants are no effect, so they follow a clear one.
+    { matter: 'decision', isMinor: isClear, text: describeSameWinners(study) },
+  ]);
+  const sentences = findings.map(({ text }) => text).filter(Boolean);
   return {
     metric: metrics.findIndex((one) => one === metric),
     text: (study.traces === 'fixed' ? 'On this one trace: ' : '') + sentences.join(' '),
     cited: [...tradeOffs, ...clusters].map((one) => metrics.findIndex((other) => other === one.metric)),
   };
+}
+
+/** Decisions can differ under every seed while no mean does, for example in a lottery. */
+function describeDecisions(study: StudyReport, change: Change | undefined, nameOf: NameOf): Finding[] {
+  const isTold = change !== undefined && (isDecision(change.metric) || isClearDeparture(change));
+  return [
+    ...describeMissedRevenues(study, nameOf),
+    describeChangedDecisions(study, 'winners', nameOf) ||
+      (isTold ? '' : describeChangedDecisions(study, 'outcomes', nameOf)),
+    describeTariffs(study, change, nameOf),
+  ].map((text) => ({ matter: 'decision', text }));
+}
+
+function describeSameWinners(study: StudyReport): string {
+  const differ = study.variants.some(({ changedDecisions }) => (changedDecisions?.winners ?? 0) > 0);
+  return differ ? '' : toSentence(describeWinners(study, study.variants));
 }
 
 function toSentence(clause: string): string {
@@ -146,10 +163,7 @@ function describeTariffs(study: StudyReport, change: Change | undefined, nameOf:
   return `With ${before}; with ${after}.`;
 }
 
-/**
- * Another tariff explains all other changes, so it comes first. Other decisions come before the welfare that they
- * cause, and before any metric if the study varies the governance.
- */
+/** A clear change in a decision comes before any figure. Another tariff explains all other changes, so it is first. */
 function chooseMain(study: StudyReport, changes: readonly Change[]): Change | undefined {
   const adoption = chooseDecision(changes.filter(({ metric }) => isAdoption(metric)));
   if (adoption !== undefined) return adoption;
@@ -157,16 +171,9 @@ function chooseMain(study: StudyReport, changes: readonly Change[]): Change | un
   const preferred = changes.filter((one) =>
     isPreferred(one.metric, [variants[one.base], variants[one.variant]]),
   );
-  const main = chooseChange(preferred) ?? chooseChange(changes);
-  if (main === undefined) return undefined;
-  if (!variesGovernance(study) && !isWelfare(main.metric) && !isDecision(main.metric)) return main;
-  return chooseDecision(preferred) ?? chooseDecision(changes) ?? main;
-}
-
-/** An objective is the user's own criterion. Counts and the places of answers often only restate the input. */
-function rankOf({ name, kind, numeratorOf }: Metric): number {
-  if ((numeratorOf ?? name).endsWith('within objective, %')) return 0;
-  return (kind === 'count' && numeratorOf === undefined) || /^answered (by|in) /.test(name) ? 2 : 1;
+  return (
+    chooseDecision(preferred) ?? chooseDecision(changes) ?? chooseChange(preferred) ?? chooseChange(changes)
+  );
 }
 
 function listChanges({ variants }: StudyReport, metrics: readonly Metric[]): Change[] {

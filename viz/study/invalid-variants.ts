@@ -31,5 +31,8 @@ export function describeValidVariants(
     variants: valid,
     comparisons: { ...study.comparisons, metrics: measured },
   });
-  return { ...headline, text: `${headline.text} This leaves out ${names}, whose figures are invalid.` };
+  return {
+    ...headline,
+    text: `The comparison leaves out ${names}, whose figures are invalid. ${headline.text}`,
+  };
 }

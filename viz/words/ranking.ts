@@ -3,9 +3,9 @@
 const RANKING = [
   'invariant', // a violated invariant
   'invalid', // figures that do not answer the scenario's question
-  'expectation', // a missed expectation, goal or revenue target
+  'expectation', // a missed expectation or goal
   'loss', // insolvency, closure, exits, unpaid debts between clusters and lost data
-  'decision', // the winners of elections and the outcomes of votes
+  'decision', // the winners of elections, the outcomes of votes and the tariffs
   'incident', // rollbacks and Byzantine nodes
   'service', // failed requests, unmet demand, and the outcomes of deletions and agents
   'money',
@@ -23,6 +23,10 @@ export interface Ranked {
   readonly isMinor?: boolean;
 }
 
+export interface Finding extends Ranked {
+  readonly text: string;
+}
+
 /** A share of failed requests, or a difference between two shares, is minor below this. */
 export const MINOR_SHARE = 0.01;
 /** A relative difference between two amounts is minor below this. */
@@ -35,6 +39,6 @@ export function byImportance(a: Ranked, b: Ranked): number {
 }
 
 /** Returns the findings with the most important first. Equally important ones keep their order. */
-export function rank<Finding extends Ranked>(findings: readonly Finding[]): Finding[] {
+export function rank<Item extends Ranked>(findings: readonly Item[]): Item[] {
   return findings.toSorted(byImportance);
 }

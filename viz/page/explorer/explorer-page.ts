@@ -1,12 +1,13 @@
 /** The policy explorer: sliders beside the results of the chosen settings and of the baseline. */
 import { gainsChart, monthsCharts, rangeChart } from '../../explorer/charts.ts';
-import { describeDecision, listWinners } from '../../explorer/decision.ts';
+import { listWinners } from '../../explorer/decision.ts';
 import { explainChangedDemand } from '../../explorer/demand.ts';
 import {
   gainsByCluster,
   gainsByGroup,
   gainsByIncome,
   gainsByUse,
+  hasValue,
   shiftOfGains,
 } from '../../explorer/effects.ts';
 import {
@@ -16,6 +17,7 @@ import {
   listWarnings,
   type RangeFinding,
 } from '../../explorer/findings.ts';
+import { summarizeChoice } from '../../explorer/opening.ts';
 import { noteShift } from '../../figures/shifts.ts';
 import { formatPosition, type PairedRuns, type Plan } from '../../explorer/plan.ts';
 import { counted } from '../../figures/chart.ts';
@@ -184,26 +186,21 @@ export class ExplorerPage {
     showCharts(this.parts.months, monthsCharts(this.plan, runs, quantities, cluster), this.origin);
   }
 
-  /** Opens with the decision, and repeats one finding. Until a slider moves, that is the first finding about its range. */
-  private drawSummary({ chosen, baseline }: PairedRuns): void {
+  private drawSummary(runs: PairedRuns): void {
     const { plan, runner } = this;
+    const { chosen, baseline } = runs;
     if (chosen.length === 0) return;
     const isOfRange = chosen === baseline && plan.controls.length > 0;
-    const [ofRange] = isOfRange ? describeRange(plan, runner.scan) : [];
-    const [done, sentence = ''] =
-      ofRange === undefined
-        ? [chosen.length, describeChoice(plan, { chosen, baseline })[0]]
-        : [runner.scannedSeeds, `${runner.scan.control.label}: ${ofRange.text}`];
+    const done = isOfRange ? runner.scannedSeeds : chosen.length;
     const { length } = listWarnings([...chosen, ...baseline]);
-    const progress = done < plan.seeds.length ? ` (${done} of ${plan.seeds.length} runs so far)` : '';
+    const progress = done < plan.seeds.length ? `(${done} of ${plan.seeds.length} runs so far) ` : '';
     const label = `All findings${length === 0 ? '' : ` and ${counted(length, 'warning')}`}`;
     const more = buttonOf(length === 0 ? 'link' : 'link caution', { id: 'more' }, label);
     more.addEventListener('click', () => this.parts.findings.scrollIntoView());
-    const finding = element('span', '', `${sentence}${progress} `, more);
-    const decision = describeDecision({ chosen, baseline });
-    const opening =
-      decision === null ? { what: [finding], why: [], also: [] } : { ...decision, also: [finding] };
-    redraw(this.parts.summary, [openingOf({ ...opening, checks: [] })]);
+    const opening = summarizeChoice(plan, runs, isOfRange ? runner.scan : undefined);
+    const row = opening.also.length > 0 ? 'also' : 'what';
+    const last = element('span', '', `${opening[row].at(-1)} ${progress}`, more);
+    redraw(this.parts.summary, [openingOf({ ...opening, [row]: [...opening[row].slice(0, -1), last] })]);
   }
 
   private drawChoice(): void {
@@ -234,7 +231,9 @@ export class ExplorerPage {
     );
     parts.headlines.replaceChildren(
       ...winnerCards(runs),
-      ...plan.headlines.map((name) => headlineCard(name, runs)),
+      ...plan.headlines
+        .filter((name) => hasValue([...runs.baseline, ...runs.chosen], name))
+        .map((name) => headlineCard(name, runs)),
     );
     this.drawMonths(runs);
     const obstacle = isChanged
@@ -300,9 +299,11 @@ export class ExplorerPage {
       listOf(describeRange(plan, scan).map(itemOf), 'lead'),
       element('p', 'muted', progress),
     ]);
+    const metrics = plan.metrics.filter((name) => hasValue(scan.runs.flat(), name));
+    parts.range.parentElement!.hidden = metrics.length === 0;
     showCharts(
       parts.range,
-      plan.metrics.map((name) => rangeChart(scan, name, sliders.positions[i])),
+      metrics.map((name) => rangeChart(scan, name, sliders.positions[i])),
       this.origin,
     );
     this.drawnSeeds = done;
