@@ -2,9 +2,7 @@ import { allowsOutsideData } from '../terminal/outside-data.ts';
 import type { ResolvedScenario } from '../../sim/scenario/resolved.ts';
 import { loadScenarioOrLibrary } from '../../sim/run/load.ts';
 import { formatDuration } from '../../formats/units.ts';
-import { listCalendarWarnings } from '../../sim/aggregate/calendar.ts';
-import { listAssemblyWarnings } from '../../sim/aggregate/assembly-input.ts';
-import { listIgnoredInput } from '../../sim/aggregate/coverage.ts';
+import { listInputWarnings } from '../../sim/aggregate/input-warnings.ts';
 import { AggregateSimulation } from '../../sim/aggregate/simulation.ts';
 import { findSinglePoints } from '../../sim/base/topology.ts';
 import { findOversizedPods } from '../../sim/base/pod-sizes.ts';
@@ -74,20 +72,15 @@ function listWarnings(scenario: ResolvedScenario): string[] {
   const finders =
     scenario.aggregate === undefined
       ? [findMemoryShortage, findSinglePoints, findOversizedPods, findScenarioShareWarnings]
-      : [
-          listIgnoredInput,
-          listAssemblyWarnings,
-          listCalendarWarnings,
-          findScenarioShareWarnings,
-          listStartWarnings,
-        ];
+      : [listAggregateWarnings, findScenarioShareWarnings];
   return finders.flatMap((find) => find(scenario) ?? []);
 }
 
-/** Returns the warnings with which a run starts, if a table gives incomes. Only today's bills show that one is too low. */
-function listStartWarnings(scenario: ResolvedScenario): string[] {
-  if (scenario.workloads.every(({ members }) => members?.incomeMicros === undefined)) return [];
-  return [...new AggregateSimulation(scenario).context.warnings.values()].map(({ text }) => text);
+/** If a table gives incomes, this includes the warnings with which a run starts. Only today's bills show that one is too low. */
+function listAggregateWarnings(scenario: ResolvedScenario): string[] {
+  const hasIncomes = scenario.workloads.some(({ members }) => members?.incomeMicros !== undefined);
+  const atStart = hasIncomes ? new AggregateSimulation(scenario).context.warnings.values() : [];
+  return [...listInputWarnings(scenario), ...atStart].map(({ text }) => text);
 }
 
 function describeScenario({ clusters, nodes, durationUs, workloads, faults }: ResolvedScenario): string {

@@ -11,7 +11,7 @@ export function countWarmUpMonths({ warmUpUs = 0, aggregate }: ResolvedScenario)
 
 /** Returns a warning for each time that does not fit the monthly steps. */
 export function listCalendarWarnings(scenario: ResolvedScenario): string[] {
-  const { durationUs, clusters, workloads, assemblies = [] } = scenario;
+  const { durationUs, clusters, workloads } = scenario;
   const { months, monthUs } = scenario.aggregate!;
   const endUs = months * monthUs;
   const warnings: string[] = [];
@@ -30,8 +30,5 @@ export function listCalendarWarnings(scenario: ResolvedScenario): string[] {
     warnings.push(`users.from: ${wholeCharge}; ${remedy}`);
   if (durationUs >= endUs && billed.some(({ untilUs }) => (endUs - untilUs) % monthUs > NEGLIGIBLE * monthUs))
     warnings.push(`users.until: ${wholeCharge}; ${remedy}`);
-  const bodies = [...clusters.flatMap(({ governance }) => governance ?? []), ...assemblies];
-  if (bodies.some(({ proposals }) => proposals.some(({ everyUs = Infinity }) => everyUs < monthUs)))
-    warnings.push('governance.proposals.every: a proposal is repeated at most once a month');
   return warnings;
 }

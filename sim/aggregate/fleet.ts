@@ -28,7 +28,7 @@ export function capacityOf({ compute, slots, speedPpm, batching }: FleetNode): n
   return compute === null ? 0 : (slots * speedPpm * (batching?.speed ?? 1)) / MILLION;
 }
 
-/** The scenario's faults as outages. coverage.ts warns of the kinds that have no effect here. */
+/** The scenario's faults as outages. scenario/aggregate/coverage.ts refuses the kinds that have no effect here. */
 export class Outages {
   private readonly faults: readonly { readonly fault: ResolvedFault; readonly untilUs: number }[];
 
@@ -44,6 +44,22 @@ export class Outages {
   /** Returns the faults that are active at some time in an interval, each with its actual end. */
   during(fromUs: number, untilUs: number): Outages['faults'] {
     return this.faults.filter((one) => one.fault.atUs < untilUs && one.untilUs > fromUs);
+  }
+
+  /** Returns true if the faults of an interval stop a third of a body's validators, or separate two of its clusters. */
+  blocksConsensus(
+    validators: readonly string[],
+    clusters: readonly string[],
+    fromUs: number,
+    untilUs: number,
+  ): boolean {
+    const faults = this.during(fromUs, untilUs);
+    if (faults.length === 0) return false;
+    const conditions = new Conditions(faults.map(({ fault }) => fault));
+    return (
+      3 * validators.filter((node) => conditions.down.has(node)).length >= validators.length ||
+      clusters.some((one) => clusters.some((other) => conditions.isCut(one, other)))
+    );
   }
 }
 

@@ -69,21 +69,11 @@ export class Planner {
         (price, worth) => respondTo(context, group.use, { price, worth, income }, people.keys[i], current),
       );
     });
-    const subject = `${current.cluster}, today`;
     if (habits.some(({ isContradicted }) => isContradicted))
       context.warn(
         'contradicted-use',
-        subject,
-        `"${group.use.name}" sends nothing at a price that members pay today, so their use falls`,
-      );
-    if (
-      today.tariff.lifelineRequests === 0 &&
-      group.workload.members?.lifelineRequests?.some((one) => one > 0)
-    )
-      context.warn(
-        'ignored-input',
-        subject,
-        "the table's lifeline columns are ignored, because today's tariff has no lifeline",
+        `${current.cluster}, today`,
+        `"${group.use.name}" sends nothing at a price that members pay today, so it cannot give their use; choose another "use"`,
       );
     return habits;
   }

@@ -119,7 +119,7 @@ class PeriodService {
     });
     for (const { flow, priorities, atHome, rest, abroad, rank } of overflows) {
       const there = shareAt(abroad, flow, rank);
-      this.warnOfTightDeadline(flow, rank === FOREIGN ? flow.home : abroad);
+      this.warnOfOverload(flow, rank === FOREIGN ? flow.home : abroad);
       this.record(flow, priorities, atHome, there);
       const tokens = rest * there * this.seconds * flow.group.tokens;
       const capacity = sumOf(abroad, rateOf);
@@ -144,8 +144,15 @@ class PeriodService {
       .map(({ peer }) => peer);
   }
 
-  private warnOfTightDeadline(flow: Flow, servers: readonly Server[]): void {
-    if (loadOf(servers, 0, FOREIGN) > 1 && poolOf(servers, flow).deadline < TIGHT_DEADLINE)
+  private warnOfOverload(flow: Flow, servers: readonly Server[]): void {
+    if (servers.length === 0 || loadOf(servers, 0, FOREIGN) <= 1) return;
+    if (flow.group.workload.thinkUs !== undefined)
+      this.context.warn(
+        'closed-loop',
+        `${flow.cluster.name}, users.think`,
+        `the nodes are overloaded in month ${this.context.month + 1}, so these people would wait and send less, which aggregate mode cannot model; give them a "rate" instead`,
+      );
+    if (poolOf(servers, flow).deadline < TIGHT_DEADLINE)
       this.context.warn(
         'tight-deadline',
         `${flow.cluster.name}, overload`,
@@ -166,7 +173,7 @@ class PeriodService {
       this.context.warn(
         'no-index',
         `${cluster.name}, index nodes`,
-        `none is up in month ${this.context.month + 1}, but aggregate mode still routes requests`,
+        `none is up in month ${this.context.month + 1}, so gateways are assumed to route by their cached entries`,
       );
     return cluster.groups
       .filter((group) => group.activeUs(this.period.fromUs, this.period.untilUs) > 0)

@@ -8,11 +8,11 @@ import { Digest } from '../../core/kernel/digest.ts';
 import { VERSION } from '../../core/node/version.ts';
 import type { ResolvedScenario } from '../scenario/resolved.ts';
 import type { Measurement } from '../record/measurement.ts';
-import { hasMemberAssembly, listAssemblyWarnings } from './assembly-input.ts';
-import { listCalendarWarnings } from './calendar.ts';
+import { hasMemberAssembly } from './assembly-input.ts';
 import { Cluster } from './cluster.ts';
 import { MICROS, RunContext } from './context.ts';
-import { listIgnoredInput } from './coverage.ts';
+import { judgeSuccessRates } from './expectations.ts';
+import { listInputWarnings } from './input-warnings.ts';
 import type { EqualRevenueRecord } from './equal-revenue.ts';
 import { Outages } from './fleet.ts';
 import { Hook } from './hook.ts';
@@ -38,7 +38,7 @@ export interface AggregateResult extends RunRecords {
   readonly seed: number;
   readonly version: string;
   readonly digest: string;
-  /** `violated` if an invariant failed, and `unknown` if the run stopped early. */
+  /** `violated` if an invariant or an expectation failed, and `unknown` if the run stopped early or is invalid. */
   readonly verdict: 'pass' | 'violated' | 'unknown';
   readonly reasons: readonly string[];
   /** The number of failed checks of invariants. A missed expectation is none. Absent if the run did not record it. */
@@ -100,6 +100,7 @@ export class AggregateSimulation {
   private readonly bodies: readonly VotingBody[];
   private readonly invariants: readonly Hook<'aggregateInvariants'>[];
   private readonly months: MonthRecord[] = [];
+  private readonly periods: Period[] = [];
   private readonly decided: DecidedProposal[] = [];
   private readonly violations: string[] = [];
   private hasOverflowed = false;
@@ -141,6 +142,7 @@ export class AggregateSimulation {
     saveMembersAtDecisions(context, clusters, decided);
     for (const cluster of clusters) cluster.beginMonth();
     this.last = { periods: serveMonth(context, clusters, this.outages), decided };
+    for (const period of this.last.periods) this.periods.push(period);
     for (const cluster of clusters) {
       const imbalance = cluster.settle();
       if (cluster.hasExactBooks) this.note('books-balance', cluster, imbalance);
@@ -191,10 +193,26 @@ export class AggregateSimulation {
       this.violations.push(`${invariant} in ${name}, month ${this.month + 1}: ${violation}`);
   }
 
+  private judge(): Pick<AggregateResult, 'verdict' | 'reasons'> {
+    const { scenario, settings } = this.context;
+    if (this.violations.length > 0) return { verdict: 'violated', reasons: [...this.violations] };
+    if (this.hasOverflowed) {
+      const reason = `in month ${this.month}, an amount exceeded 9 billion ${settings.currency}, the limit of exact arithmetic; use a larger currency unit`;
+      return { verdict: 'unknown', reasons: [reason] };
+    }
+    if (this.month < settings.months)
+      return {
+        verdict: 'unknown',
+        reasons: [`the run stopped after ${this.month} of ${settings.months} months`],
+      };
+    const { misses, gaps } = judgeSuccessRates(scenario, this.periods, this.outages);
+    if (misses.length > 0) return { verdict: 'violated', reasons: misses };
+    return { verdict: gaps.length > 0 ? 'unknown' : 'pass', reasons: gaps };
+  }
+
   private listWarnings({ votes }: RunRecords): Warning[] {
     const { context, clusters, bodies } = this;
     const { scenario } = context;
-    const ignored = [...listIgnoredInput(scenario), ...listAssemblyWarnings(scenario)];
     const unpriced = clusters.flatMap((cluster) => cluster.equalRevenue.listUnpriced());
     const uncounted = votes
       .filter(({ outcome }) => outcome === 'not counted')
@@ -206,8 +224,7 @@ export class AggregateSimulation {
     );
     return [
       ...listEstimateWarnings(scenario),
-      ...ignored.map((text) => warningOf('ignored-input', text)),
-      ...listCalendarWarnings(scenario).map((text) => warningOf('calendar', text)),
+      ...listInputWarnings(scenario),
       ...context.warnings.values(),
       ...unpriced.map((text) => warningOf('no-effect', text)),
       ...[...uncounted, ...untriggered].map((text) => warningOf('not-decided', text)),
@@ -233,14 +250,6 @@ export class AggregateSimulation {
     for (const { subscribers } of clusters) subscribers.addTo(digest);
     const equalRevenue = clusters.flatMap((cluster) => cluster.equalRevenue.records);
     const tariffChoices = listTariffChoices(context, clusters, this.decided);
-    const isComplete = this.month === settings.months && !this.hasOverflowed;
-    const unfinished = this.hasOverflowed
-      ? `in month ${this.month}, an amount exceeded 9 billion ${settings.currency}, the limit of exact arithmetic; use a larger currency unit`
-      : `the run stopped after ${this.month} of ${settings.months} months`;
-    const judged = {
-      verdict: violations.length > 0 ? 'violated' : isComplete ? 'pass' : 'unknown',
-      reasons: violations.length > 0 || isComplete ? [...violations] : [unfinished],
-    } as const;
     const warnings = this.listWarnings(records);
     return {
       fidelity: 'aggregate',
@@ -248,7 +257,7 @@ export class AggregateSimulation {
       seed: scenario.seed,
       version: VERSION,
       digest: digest.hex(),
-      ...withholdPass(judged, warnings),
+      ...withholdPass(this.judge(), warnings),
       warnings: warnings.map(({ text }) => text),
       typedWarnings: warnings,
       violations: violations.length,

@@ -20,7 +20,7 @@ import type { Cluster } from './cluster.ts';
 import type { RunContext } from './context.ts';
 import { CouncilSeats, describeSeatChanges, type SeatChanges } from './council-seats.ts';
 import { Effects } from './effects.ts';
-import { Conditions, Outages } from './fleet.ts';
+import { Outages } from './fleet.ts';
 import { forecastTariff, NO_CHANGE, type Forecast } from './forecast.ts';
 import { Hook, type Subject } from './hook.ts';
 import { Meeting } from './meeting.ts';
@@ -364,19 +364,19 @@ export class VotingBody {
         `${name}, delegation`,
         `the limit of ${setup.delegateLimit} per delegate discarded ${Number(discarded.toFixed(2))} of the delegated votes on ${submission.name}; governance.delegateLimit changes it`,
       );
-    const faults = this.outages.during(submission.atUs, closesUs);
-    if (faults.length === 0) return;
-    const conditions = new Conditions(faults.map(({ fault }) => fault));
     const { tellers: validators } = this.governance;
     const clusters = [...new Set(homes.map((home) => home.name))];
-    if (
-      3 * validators.filter((node) => conditions.down.has(node)).length >= validators.length ||
-      clusters.some((one) => clusters.some((other) => conditions.isCut(one, other)))
-    )
+    if (this.outages.blocksConsensus(validators, clusters, closesUs - 1, closesUs))
+      context.warn(
+        'vote-blocked',
+        `${name}, consensus`,
+        `a fault blocks the validators when the ballot on ${submission.name} closes, and aggregate mode cannot model the delay; move the proposal or the fault, or choose other "tellers"`,
+      );
+    else if (this.outages.blocksConsensus(validators, clusters, submission.atUs, closesUs))
       context.warn(
         'vote-timing',
         `${name}, validators`,
-        `a fault could delay the vote on ${submission.name}, but aggregate mode counts it on time`,
+        `a fault blocks them during the vote on ${submission.name}; it ends before the ballot closes, so the vote is assumed to be counted on time`,
       );
   }
 

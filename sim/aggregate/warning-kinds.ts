@@ -4,6 +4,7 @@ import type { Warning, WarningType } from '../base/warnings.ts';
 const TYPES = {
   'ignored-input': 'note',
   'no-effect': 'note',
+  unchecked: 'note',
   calendar: 'note',
   'council-seats': 'note',
   'price-cut': 'note',
@@ -16,7 +17,6 @@ const TYPES = {
   budgets: 'note',
   'vote-timing': 'note',
   'no-index': 'note',
-  'contradicted-use': 'note',
   'tariff-refused': 'result',
   'equal-revenue': 'result',
   insolvency: 'result',
@@ -26,6 +26,10 @@ const TYPES = {
   'order-of-votes': 'result',
   'not-decided': 'result',
   overload: 'result',
+  unsupported: 'invalid',
+  'contradicted-use': 'invalid',
+  'closed-loop': 'invalid',
+  'vote-blocked': 'invalid',
 } as const satisfies Record<string, WarningType>;
 
 export type AggregateWarningKind = keyof typeof TYPES;

@@ -251,7 +251,7 @@ class Hour {
     };
   }
 
-  /** Writes every fault that overlaps the hour, including the kinds that aggregate mode ignores. */
+  /** Writes every fault that overlaps the hour. */
   private writeFaults(): Written[] {
     const { fromUs, lengthUs } = this;
     const rename = (names: readonly string[]): string[] =>

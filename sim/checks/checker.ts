@@ -28,7 +28,7 @@ import type { Machine } from '../world/machine.ts';
 import { ACTUAL_STATES } from '../scenario/expect/resolved-expectations.ts';
 import type { ResolvedScenario } from '../scenario/resolved.ts';
 import { describeWait } from './waits.ts';
-import { findServiceLevelGaps, findServiceLevelMisses, percent, successRatePpm } from './service-levels.ts';
+import { findServiceLevelGaps, findServiceLevelMisses, successRatePpm } from './service-levels.ts';
 import type { WorldEvent } from '../base/world-events.ts';
 import type { Watcher, World } from '../world/world.ts';
 import { isSuspended } from './suspensions.ts';
@@ -37,6 +37,7 @@ import { SettlementCompletenessCheck } from '../invariants/economy/settlement/co
 import { CrossingLog } from './crossing-log.ts';
 import { DiskTraffic } from './disk-traffic.ts';
 import { hostViews } from '../invariants/support/host-views.ts';
+import { describeLowSuccess } from '../base/success-rates.ts';
 
 /**
  * The result of a run:
@@ -277,10 +278,7 @@ export class Checker implements Watcher {
     if (!isComplete) return reasons;
     const { all } = world.users.totals;
     const share = successRatePpm(all);
-    if (all.ended > 0 && share < okAtLeastPpm)
-      reasons.push(
-        `${percent(share)} of the requests succeeded, expected at least ${okAtLeastPpm / 10_000} %`,
-      );
+    if (all.ended > 0 && share < okAtLeastPpm) reasons.push(describeLowSuccess(share, okAtLeastPpm));
     for (const level of levels ?? []) reasons.push(...findServiceLevelMisses(world, level));
     return reasons;
   }

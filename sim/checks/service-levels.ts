@@ -1,7 +1,7 @@
 import { Distribution } from '../base/distribution.ts';
 import { phaseAt } from '../base/phases.ts';
 import type { ResolvedLevel } from '../scenario/expect/resolved-expectations.ts';
-import { formatDuration } from '../../formats/units.ts';
+import { describeLowLevel, nameOfLevel } from '../base/success-rates.ts';
 import { isInScope, Outcomes } from '../people/users/request-totals.ts';
 import type { UserRequest } from '../people/users/user-request.ts';
 import type { World } from '../world/world.ts';
@@ -9,10 +9,6 @@ import type { World } from '../world/world.ts';
 /** Returns the success rate of completed requests, in ppm. An answer that was cut short is no success. */
 export function successRatePpm({ ended, cut, latencyUs }: Outcomes): number {
   return ended === 0 ? 0 : Math.floor(((latencyUs.count - cut) * 1_000_000) / ended);
-}
-
-export function percent(ppm: number): string {
-  return `${(ppm / 10_000).toFixed(2)} %`;
 }
 
 function outcomesOf({ users }: World, level: ResolvedLevel): Outcomes {
@@ -41,29 +37,19 @@ function p95Of(world: World, level: ResolvedLevel, { latencyUs }: Outcomes): num
 export function findServiceLevelGaps(world: World, level: ResolvedLevel): string[] {
   const { ended, latencyUs } = outcomesOf(world, level);
   if (ended === 0 && openRequestsOf(world, level).length === 0)
-    return [`no request was sent (${nameOf(level)})`];
+    return [`no request was sent (${nameOfLevel(level)})`];
   if (level.p95Us === null || latencyUs.count > 0) return [];
-  return [`p95 cannot be checked, because no request succeeded (${nameOf(level)})`];
-}
-
-/** Describes a service level's scope, e.g. `during, eu` or `2min to 4min`. */
-function nameOf({ phase, region, fromUs, untilUs }: ResolvedLevel): string {
-  const isTimed = fromUs !== undefined || untilUs !== undefined;
-  const until = untilUs === undefined ? 'the end' : formatDuration(untilUs);
-  const when = isTimed ? `${formatDuration(fromUs ?? 0)} to ${until}` : phase;
-  return `${when}${region === null ? '' : `, ${region}`}`;
+  return [`p95 cannot be checked, because no request succeeded (${nameOfLevel(level)})`];
 }
 
 export function findServiceLevelMisses(world: World, level: ResolvedLevel): string[] {
   const { okAtLeastPpm, p95Us } = level;
   const outcomes = outcomesOf(world, level);
-  const where = nameOf(level);
+  const where = nameOfLevel(level);
   const misses: string[] = [];
   const share = successRatePpm(outcomes);
   if (okAtLeastPpm !== null && outcomes.ended > 0 && share < okAtLeastPpm)
-    misses.push(
-      `service level (${where}): ${percent(share)} succeeded, expected at least ${percent(okAtLeastPpm)}`,
-    );
+    misses.push(describeLowLevel(share, level));
   const p95 = p95Of(world, level, outcomes);
   if (p95Us !== null && p95 !== null && p95 > p95Us)
     misses.push(`service level (${where}): p95 latency was ${p95} µs, expected at most ${p95Us} µs`);

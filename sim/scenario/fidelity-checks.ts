@@ -54,7 +54,7 @@ export function checkMessageLevel(main: Source, durationUs: number | null, probl
 /** Proposals whose count or effect depends on parts of the protocol that aggregate mode lacks. */
 const UNDECIDABLE = ['models', 'follow', 'release', 'protocol', 'clusters', 'ready', 'implements', 'objects'];
 
-/** Refuses the proposals that aggregate mode cannot decide. sim/aggregate/coverage.ts warns of ignored input. */
+/** Refuses the proposals that aggregate mode cannot decide. aggregate/coverage.ts finds the other input that it lacks. */
 export function checkAggregateLevel(main: Source, problems: Problems): void {
   const undecidable = [
     ...UNDECIDABLE.flatMap((key) => findEverywhere(main, `governance.proposals.*.${key}`)),

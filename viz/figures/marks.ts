@@ -1,7 +1,7 @@
 /** Finds the events that monthly charts mark. mark-lanes.ts draws them. */
 import { groups } from 'd3-array';
 import { listEvents } from '../../sim/aggregate/events.ts';
-import { checkFault } from '../../sim/aggregate/coverage.ts';
+import { checkFault } from '../../sim/scenario/aggregate/coverage.ts';
 import { Outages } from '../../sim/aggregate/fleet.ts';
 import type { ClusterEvent, RunRecords } from '../../sim/aggregate/records.ts';
 import { labelOfFault } from '../../sim/faults/faults.ts';
@@ -67,6 +67,9 @@ function markFaults({ faults, aggregate }: ResolvedScenario, months: number): Ma
   }));
 }
 
+/** Runs of earlier releases can have faults that are now refused. */
 export function labelOfOutage(fault: ResolvedFault): string {
-  return labelOfFault(fault) + (checkFault(fault).length > 0 ? ', not fully simulated' : '');
+  return (
+    labelOfFault(fault) + (checkFault(fault).some(({ refusal }) => refusal) ? ', not fully simulated' : '')
+  );
 }

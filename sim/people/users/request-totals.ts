@@ -4,6 +4,7 @@ import { phaseAt, type Phase } from '../../base/phases.ts';
 import type { ResolvedLevel } from '../../scenario/expect/resolved-expectations.ts';
 import type { World } from '../../world/world.ts';
 import type { UserRequest } from './user-request.ts';
+import { isInRegion } from '../../base/success-rates.ts';
 
 /** The outcomes of a set of finished requests. */
 export class Outcomes {
@@ -109,5 +110,5 @@ export function isInScope(
   { askedUs, cluster }: UserRequest,
 ): boolean {
   if (askedUs < (level.fromUs ?? 0) || askedUs >= (level.untilUs ?? Infinity)) return false;
-  return level.region === null || `${scenario.clusters[cluster].region}/`.startsWith(`${level.region}/`);
+  return isInRegion(level, scenario.clusters[cluster].region);
 }

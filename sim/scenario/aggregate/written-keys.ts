@@ -20,6 +20,17 @@ export function findKeys(source: Source, pattern: string): WrittenKey[] {
   return found;
 }
 
+/** Returns the first place that has these keys in this order, with any others before and between them. */
+export function findNested(place: SourcePath, value: unknown, keys: readonly string[]): SourcePath | null {
+  if (keys.length === 0) return place;
+  for (const [key, inner] of Object.entries(typeof value === 'object' && value !== null ? value : {})) {
+    const step = Array.isArray(value) ? Number(key) : key;
+    const found = findNested(place.at(step), inner, key === keys[0] ? keys.slice(1) : keys);
+    if (found !== null) return found;
+  }
+  return null;
+}
+
 type Named = readonly { readonly group?: string }[];
 
 /** Lists the groups of some workloads. A group with no people has no workload, but a sweep over its size may name it. */

@@ -319,11 +319,15 @@ describe('an appointed council in aggregate mode', () => {
     expect(council('', ...raise, TWO_SEATS).votes[1].note).to.contain('tariff starts');
   });
 
+  it('refuses a proposal that lets a minority decide', () => {
+    const lowered = 'governance.council.proposals.0.tracks={ policy: { yes: 10% } }';
+    expect(() => council('', lowered)).to.throw('Keep "yes" above 50%');
+  });
+
   for (const [setting, warning] of [
     [TWO_SEATS, 'paris, seat: it has none'],
     ['governance.council.reviewers=2', 'governance.council.reviewers:'],
     ['governance.council.implementations=3', 'governance.council.implementations:'],
-    ['governance.council.proposals.0.tracks={ policy: { yes: 10% } }', 'council, tracks:'],
     ['governance.regions={ eu: { proposals: [{ at: 1mo, elect: [1, 2, 3] }] } }', 'elections and recalls'],
     [lyonVotes('seat: 2'), 'governance.proposals.seat:'],
     [lyonVotes('remove: 1'), 'operator 1 keeps it'],

@@ -14,7 +14,7 @@ const CHARGED_TOLERANCE = 0.1;
 describe('generated scenarios at both fidelities', function () {
   this.timeout(600_000);
 
-  itLong('agree on votes, answers and bills, unless a warning names an ignored fault', () => {
+  itLong('agree on votes, answers and bills', () => {
     const numRuns = 24;
     const gaps: number[] = [];
     let withoutWarning = 0;
@@ -24,7 +24,6 @@ describe('generated scenarios at both fidelities', function () {
         expect(verdict).to.equal('pass');
         expect(tallies[1]).to.have.length(1).and.deep.equal(tallies[0]);
         if (warnings.length === 0) withoutWarning++;
-        if (warnings.some((warning) => warning.startsWith('faults.failingAccelerator:'))) return;
         for (const [message, aggregate] of answered) {
           expect(aggregate, 'answered, %').to.be.closeTo(message, ANSWERED_TOLERANCE);
           gaps.push(Math.abs(aggregate - message));

@@ -1,6 +1,5 @@
 import { expect } from 'chai';
-import { listIgnoredInput } from '../../../sim/aggregate/coverage.ts';
-import { AggregateSimulation } from '../../../sim/aggregate/simulation.ts';
+import { AggregateSimulation, simulateAggregate } from '../../../sim/aggregate/simulation.ts';
 import { zoomIn } from '../../../sim/aggregate/zoom.ts';
 import { load, town, TOWN } from './support.ts';
 
@@ -22,28 +21,20 @@ describe('input in aggregate mode', () => {
     ['objective', 'objective={ latency: 5s }'],
     ['bills', 'bills={ accounts: 10, fixed: 1EUR, blocks: [{ price: 0.01EUR }] }'],
     ['economy.people.worth', 'users.0.demand=azure-conversation-2023', 'economy.people={ worth: 0.001EUR }'],
-    ['swarm', 'swarm={}'],
-    ['network.loss', 'network.loss=1%'],
-    ['expect.okAtLeast', 'expect.okAtLeast=90%'],
+    ['expect.sometimes', 'expect.sometimes=[OVERLOADED]'],
+    ['expect.levels', 'expect.levels=[{ p95: 1s }]'],
     ['users.retry', 'users.0.retry=never'],
-    ['users.turns', 'users.0.turns=3'],
-    ['users.maxTokens', 'users.0.maxTokens=10'],
     ['demands.gaps', 'users.0.demand=azure-code-2023'],
     ['roundTrips', 'users.0.deadline=10ms'],
-    ['clusters.scaling', 'clusters.town.scaling={ policy: fixed }'],
     [
       'nodes.prefixCache',
       'profiles.p={ prefill: { 1: 1ms }, decode: { 1: 1ms }, prefixCache: 9 }',
       'templates.gpu.profile=p',
     ],
     ['economy.people.late', 'economy.people={ late: 50% }'],
-    ['faults.fullDisk', faulting('fullDisk: town/gpu')],
-    ['faults.cut', faulting('cut: { isolate: town/gpu-1 }')],
-    ['late voters', 'governance.people=[{ operators: 1, are: late }]'],
     ['governance.tracks.endsEarly', proposing('remove: 2, track: emergency')],
     ['governance.proposals.attestors', proposing('attestors: { town/gpu-1: true }')],
     ['governance.proposals.parameters.billingDay', proposing('parameters: { billingDay: 1h }')],
-    ['governance.proposals.every', proposing('prices: 100%, every: 7d')],
     ['users.from', 'users.0.from=29d'],
     ['users.until', 'users.0.until=32d'],
     ['town, validators', VOTE, faulting('crash: town/gpu')],
@@ -55,16 +46,80 @@ describe('input in aggregate mode', () => {
       faulting('crash: town/gpu'),
     ],
   ])
-    it(`warns of ${subject}`, () => {
-      expect(subjectsOf(town('duration=2mo', ...settings).warnings)).to.include(subject);
+    it(`passes with a note on ${subject}`, () => {
+      const { verdict, typedWarnings } = town('duration=2mo', ...settings);
+      const notes = typedWarnings!.filter(({ type }) => type === 'note').map(({ text }) => text);
+      expect(subjectsOf(notes)).to.include(subject);
+      expect(verdict).to.equal('pass');
     });
 
-  it('warns of a field that is not declared', () => {
-    const scenario = load(TOWN);
+  for (const [what, remedy, ...settings] of [
+    ['"swarm"', 'Remove it', 'swarm={}'],
+    ['"network.loss"', 'Remove it', 'network.loss=1%'],
+    ['"users.turns"', 'Remove it', 'users.0.turns=3'],
+    ['"users.maxTokens"', 'Remove it', 'users.0.maxTokens=10'],
+    ['"clusters.scaling"', 'Remove it', 'clusters.town.scaling={ policy: fixed }'],
+    ['the fault "fullDisk"', 'crash: NODE', faulting('fullDisk: town/gpu')],
+    ['a network partition of single nodes', 'crash: NODE', faulting('cut: { isolate: town/gpu-1 }')],
+    ['a fault with "flap"', 'crash: NODE', faulting('crash: town/gpu-1, flap: { down: 1h, up: 1h }')],
+    ['late voters', 'another behaviour', 'governance.people=[{ operators: 1, are: late }]'],
+    ['a proposal that repeats', 'every: 1mo', proposing('prices: 100%, every: 7d')],
+    [
+      'the refusal of long prompts',
+      'contextLimit: ',
+      'profiles.p={ prefill: { 1: 1ms }, decode: { 1: 1ms }, contextLimit: 1000 }',
+      'templates.gpu.profile=p',
+    ],
+  ])
+    it(`refuses ${what}`, () => {
+      expect(() => load(TOWN, ...settings))
+        .to.throw(`aggregate mode cannot model ${what}`)
+        .with.property('message')
+        .that.contains(remedy);
+    });
+
+  it('points at the line of a refused fault', () => {
+    const text = `${TOWN}faults:\n  - { at: 1d, for: 1d, crash: town/gpu }\n  - { at: 3d, for: 1d, fullDisk: town/gpu }`;
+    expect(() => load(text)).to.throw(`town.yaml:${text.split('\n').length}:24`);
+  });
+
+  it('gives no verdict to a saved scenario with a field that is not declared', () => {
+    const scenario = load(TOWN, 'duration=1mo');
     const nodes = scenario.nodes.map((node) => ({ ...node, warmUpUs: 5 }));
-    expect(listIgnoredInput({ ...scenario, nodes })).to.deep.equal([
-      'nodes.warmUp: aggregate mode ignores this key',
-    ]);
+    expect(simulateAggregate({ ...scenario, nodes })).to.deep.include({
+      verdict: 'unknown',
+      reasons: ['nodes.warmUp: aggregate mode cannot model "nodes.warmUp"'],
+    });
+  });
+
+  it('gives no verdict if the validators are down when a ballot closes', () => {
+    const { verdict, reasons } = town(VOTE, 'faults=[{ at: 1d, for: 1y, crash: town/gpu }]');
+    expect([verdict, ...subjectsOf(reasons)]).to.deep.equal(['unknown', 'town, consensus']);
+  });
+
+  it('gives no verdict if people who wait for their answers overload the nodes', () => {
+    const thinking = (people: number) =>
+      town(
+        `users=[{ in: town, people: ${people}, think: 1s, deadline: 60s, demand: azure-conversation-2023, asks: [{ model: m }] }]`,
+        'duration=1mo',
+        'economy.blocks.0.price=0EUR',
+      ).verdict;
+    expect([thinking(2), thinking(50)]).to.deep.equal(['pass', 'unknown']);
+  });
+
+  it('runs only as many requests at once as the KV cache holds', () => {
+    const answered = (slots: number, limit = '') =>
+      town(
+        'duration=1mo',
+        `profiles.p={ prefill: { 1: 1ms, 10000: 2ms }, decode: { 1: 50ms, 64: 51ms }${limit} }`,
+        'templates.gpu.profile=p',
+        `templates.gpu.slots=${slots}`,
+        'economy.blocks.0.price=0EUR',
+        'users.0.rate=2/s',
+      ).metric('answered, %');
+    // A running request has about 1,260 tokens.
+    expect(answered(64, ', kvCapacity: 5500')).to.equal(answered(4)).and.be.below(50);
+    expect(answered(64)).to.be.above(99);
   });
 
   it('derives capacity from the profile of an included template, and keeps the profile in a zoom', () => {

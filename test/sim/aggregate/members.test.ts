@@ -62,6 +62,12 @@ describe('a table of members', () => {
     expect(simulation.step()[0]).to.include({ charged: 135.4777, revenue: 135.4777, answered: 4097 });
   });
 
+  it("is refused if it has free requests, but today's tariff has no lifeline", () => {
+    const csv = 'requests,tokens,lifeline_requests\n300,300000,40';
+    expect(() => loadCoop(csv)).to.throw('aggregate: { today: { lifeline: REQUESTS } }');
+    expect(() => loadCoop(csv, TABLE, 'aggregate.today={ lifeline: 20 }')).not.to.throw();
+  });
+
   it('frees few more requests of a member who sends them in bursts, when the lifeline doubles', () => {
     const csv = 'requests,tokens,lifeline_requests,group\n300,300000,40,bursts\n300,300000,300,steady';
     const doubled = 'economy.tariffs={ doubled: { from: 3mo, lifeline: 40 } }';

@@ -21,8 +21,6 @@ const FAULTS = [
   'outOfMemory: harbour/gpu',
   'slowAccelerator: { nodes: harbour/gpu, to: 50% }',
   'cut: { between: [harbour, valley] }',
-  // Aggregate mode lacks this fault.
-  'failingAccelerator: { nodes: harbour/gpu, chance: 80% }',
 ];
 const PEOPLE = [
   '{ operators: harbour, votes: 60% }',

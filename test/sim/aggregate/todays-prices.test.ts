@@ -140,7 +140,9 @@ describe("today's prices", () => {
         file,
       }));
       const study = await runStudy({ variants, seeds: { from: 1, to: 2 }, jobs: 1 });
-      const [today, dearer] = study.variants.map(({ measures }) => measures['subscribed at the end, %'].mean);
+      const [today, dearer] = study.variants.map(
+        ({ measures }) => measures['subscribed at the end, %']!.mean,
+      );
       expect(today).to.equal(100);
       expect(dearer).to.be.below(90);
     });
