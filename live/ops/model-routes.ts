@@ -45,7 +45,7 @@ interface Obstacle {
   readonly remedy: string;
   /** The ids of the nodes whose absence is the obstacle. */
   readonly absent?: readonly string[];
-  /** True if the operators chose this state, e.g. by retiring the model. It is a problem only if no other model works. */
+  /** True if the operators chose this state, e.g. by retiring the model. It is a problem only if no model would work without outages. */
   readonly isIntended?: boolean;
   /** True if the obstacle can end without a change of settings or a decision, e.g. when a node has restarted. */
   readonly isTemporary?: boolean;
@@ -143,7 +143,10 @@ export function* checkRoutes(view: ClusterView, routes: readonly ModelRoute[]): 
       idsOf(gateways),
       error('routing', 'Members are not served, because no gateway is up.', adviseStart(gateways)),
     );
-  const hasChoice = routes.some(({ state }) => state !== 'blocked');
+  // An outage must not turn the operators' choices into problems, e.g. that prompts stay in their region.
+  const hasChoice = routes.some(
+    ({ state, afterRecovery }) => state !== 'blocked' || afterRecovery === 'routed',
+  );
   for (const { model, obstacles } of routes)
     for (const { cause, remedy, absent = [], isIntended = false } of obstacles)
       if (!(isIntended && hasChoice))

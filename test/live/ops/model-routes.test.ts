@@ -82,3 +82,44 @@ describe('a blocked model, once all outages have ended,', () => {
       expect(routeWith(member, others).route).to.include({ state: 'blocked', afterRecovery });
     });
 });
+
+describe('a model that the operators keep abroad', () => {
+  const session = {
+    cluster: 'japan',
+    isLive: true,
+    isTrusted: true,
+    region: 'asia/jp',
+    models: ['acme/far'],
+  };
+  const report = {
+    trust: MEMBER_TRUST,
+    defaultRegions: ['eu'],
+    hasChosenRegions: true,
+    configured: [],
+    upstreams: [],
+    sessions: [session],
+  };
+  const gateway = {
+    name: 'paris',
+    types: ['gateway', 'index', 'bridge'],
+    state: 'alive',
+    pinned: [],
+    report,
+  };
+
+  function listMessages(members: object[], imports: string[]): string[] {
+    const { view } = routeWith({}, { members, peerings: [{ name: 'japan', state: 'up', imports }] });
+    return [...checkRoutes(view, routeModels(view))].map(({ message }) => message);
+  }
+
+  it('is no problem while the only compute node is down', () => {
+    const down = { name: 'lyon', types: ['compute'], state: 'dead', pinned: ['acme/chat'], report: null };
+    expect(listMessages([gateway, down], ['acme/far'])).to.deep.equal([
+      'Members cannot use acme/chat: lyon, which provides it, is down.',
+    ]);
+  });
+
+  it('is a problem if the cluster has no other model', () => {
+    expect(listMessages([gateway], ['acme/far']).join()).to.include('`defaultRegions` allows only eu');
+  });
+});
