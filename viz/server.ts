@@ -68,6 +68,8 @@ export async function serveView(options: ViewOptions): Promise<ServedView> {
   const names = [hostname(), host];
   const router = express.Router();
   if (options.routes !== undefined) router.use(options.routes);
+  if (typeof source === 'object' && source.readProblems !== undefined)
+    router.get('/problems', async (_request, response) => void response.json(await source.readProblems!()));
   router.use('/runs/:name', (request, response, next) => {
     const one = added.get(request.params.name);
     if (one === undefined) next();

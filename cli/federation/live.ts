@@ -51,6 +51,8 @@ const UNAVAILABLE = 69;
 const DEFAULT_PORT = 4173;
 const WATCH_MS = 1_000;
 const RESTART_MS = 2_000;
+const STANDALONE =
+  '. Under `node start`, its user port needs HTTPS and a key, and Ctrl-C here does not stop it. To undo both, stop it and restart `watershed live`';
 const STOP_SIGNALS = ['SIGINT', 'SIGTERM'] as const;
 
 /** `watershed live`: runs a scenario's nodes as processes until Ctrl-C. Returns the exit code. */
@@ -108,7 +110,7 @@ export async function runLive(file: string, options: RunLiveOptions): Promise<nu
       onWarning: (problem) => printError(`warning: ${problem}`),
       onLost: (name, reason) => printError(`${name} is down: ${reason}`),
       onLoading: (name, model, seconds) => printError(`${name} is still loading ${model} after ${seconds} s`),
-      onBack: (name) => printError(`${name} is back`),
+      onBack: (name, isStandalone) => printError(`${name} is back${isStandalone ? STANDALONE : ''}`),
       ...(options.restart === true ? { restartAfterMs: RESTART_MS } : {}),
     });
   } catch (error) {

@@ -45,7 +45,7 @@ export async function listenAdmin(folder: string, handler: RequestListener): Pro
   const file = join(folder, ADMIN_SOCKET);
   rmSync(file, { force: true });
   if (IS_WINDOWS) writeFileSync(file, `\\\\.\\pipe\\watershed-${randomBytes(16).toString('hex')}`);
-  const { path, release } = locate(folder);
+  const { path, release } = locateAdmin(folder);
   const server = createServer((request, response) => {
     response.setHeader(PROTOCOL_HEADER, PROTOCOL);
     const error = findCallerMismatch(request.headers[PROTOCOL_HEADER]);
@@ -120,7 +120,7 @@ async function sendAdmin(
   folder: string,
   options: Parameters<typeof sendRequest>[1],
 ): Promise<IncomingMessage> {
-  const { path: socketPath, release } = locate(folder);
+  const { path: socketPath, release } = locateAdmin(folder);
   const headers = { 'content-type': 'application/json', ...OWN_PROTOCOL_HEADER };
   const request = { ...options, socketPath, headers, agent: false };
   const response = await sendRequest(new URL('http://localhost'), request).finally(release);
@@ -131,7 +131,7 @@ async function sendAdmin(
 }
 
 /** Returns a name of the socket that is short enough for the system. It is valid until `release` is called. */
-function locate(folder: string): { path: string; release: () => void } {
+export function locateAdmin(folder: string): { path: string; release: () => void } {
   const file = resolve(folder, ADMIN_SOCKET);
   const release = (): void => undefined;
   if (IS_WINDOWS) return { path: readFileSync(file, 'utf8'), release };

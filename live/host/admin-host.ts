@@ -1,6 +1,7 @@
 import type { Logger } from 'pino';
 import type { Identity } from '../base/identity.ts';
 import { AdminError } from '../folder/admin-socket.ts';
+import type { NodeSettings } from '../folder/settings.ts';
 import type { PinnedModels } from './pinned-models.ts';
 import type { NodeRuntime } from './runtime.ts';
 
@@ -9,6 +10,8 @@ export interface AdminHost {
   readonly folder: string;
   readonly identity: Identity;
   readonly log: Logger;
+  /** The settings in effect. */
+  readonly settings: NodeSettings;
   /** Null while the node has no signed documents. */
   readonly models: PinnedModels | null;
   /** Also null while the node loads its models. */

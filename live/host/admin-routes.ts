@@ -4,6 +4,7 @@ import express, { type ErrorRequestHandler, type Express } from 'express';
 import { routeClusterAdmin } from './cluster-routes.ts';
 import { AdminError } from '../folder/admin-socket.ts';
 import { runtimeOf, type AdminHost } from './admin-host.ts';
+import { routeLauncher } from './launcher-routes.ts';
 import { routeOrders } from './order-routes.ts';
 import { reportRunning } from './node-report.ts';
 import { vouch } from './vouching.ts';
@@ -13,6 +14,7 @@ const STALLED_COPY_MS = 120_000;
 
 export function createAdminApp(host: AdminHost): Express {
   const app = express();
+  routeLauncher(app, host);
   app.use(express.json({ limit: '4mb' }));
   app.get('/status', async (_request, response) => void response.json(await reportRunning(host)));
   app.get(

@@ -214,7 +214,7 @@ export class NodeHost implements AdminHost {
           onUsageDamaged: () =>
             void this.reboot(pinned, 'to rebuild the damaged usage database', () => launcher === undefined),
         },
-        diagnose: () => diagnoseRunning(this, this.settings),
+        diagnose: () => diagnoseRunning(this),
         listModels: () => pinned.report().map(({ name }) => name),
       });
     });

@@ -4,6 +4,7 @@
  * - Monitoring: metrics-listener.ts serves health checks and the metrics of host-metrics.ts.
  * - Diagnosis: service-check.ts collects each member's service-report.ts.
  * - Dashboard: dashboard-routes.ts logs operators in, and cluster-recorder.ts polls each member's activity-feed.ts.
+ * - `watershed live`: launcher-feed.ts sends the node's reports to the launcher.
  * - Export: survey.ts collects each member's traffic-log.ts, and scenario-export.ts writes the scenario.
  *
  * A member gives its other reports only to a node that shows an operator's grant (grant.ts).
@@ -21,6 +22,7 @@ import { peerIdOf } from '../net/peer-tls.ts';
 import type { LiveNode } from '../node/live-node.ts';
 import { ActivityFeed } from '../recording/activity-feed.ts';
 import { DashboardRoutes } from '../recording/dashboard-routes.ts';
+import { LauncherFeed, type Follower } from '../recording/launcher-feed.ts';
 import { GRANT_HEADER, readGrant, type Grant } from '../ops/grant.ts';
 import { addHostMetrics, addProblemMetrics, type Expiring } from '../ops/host-metrics.ts';
 import type { ServiceSettings } from '../ops/service-report.ts';
@@ -50,6 +52,7 @@ export class Operations {
   private readonly diagnose: () => Promise<Diagnosis>;
   private readonly traffic = new TrafficLog();
   private readonly dashboard: DashboardRoutes;
+  private readonly launcherFeeds = new Set<LauncherFeed>();
   private metrics: Metrics | null = null;
 
   constructor(live: LiveNode, host: OperationsHost) {
@@ -111,7 +114,19 @@ export class Operations {
     return this.metrics?.read();
   }
 
+  /** Sends the node's reports to a launcher, until `unfollow` is called or the node stops. */
+  follow(follower: Follower): LauncherFeed {
+    const feed = new LauncherFeed(this.live, () => this.host.countOpen(), follower);
+    this.launcherFeeds.add(feed);
+    return feed;
+  }
+
+  unfollow(feed: LauncherFeed): void {
+    if (this.launcherFeeds.delete(feed)) feed.close();
+  }
+
   onNoted(envelope: Envelope<typeof NOTED>, wallUs: number): void {
+    for (const feed of this.launcherFeeds) feed.onNoted(envelope, wallUs);
     this.feed.onNoted(envelope, wallUs);
   }
 
@@ -119,11 +134,13 @@ export class Operations {
     this.traffic.add(ending);
     this.service.onEnded(ending);
     this.feed.onEnded(ending);
+    for (const feed of this.launcherFeeds) feed.onEnded(ending);
   }
 
   async close(): Promise<void> {
     await this.dashboard.close();
     this.feed.close();
+    for (const feed of this.launcherFeeds) this.unfollow(feed);
   }
 
   /** Returns the id of the operator who signed the request, or null after sending an error. An anonymous port has no route policy. */

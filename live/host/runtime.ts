@@ -50,8 +50,6 @@ export interface RuntimeEvents {
   listModels?(): readonly string[];
   onLoading?(model: string, seconds: number): void;
   onNoted?(envelope: Envelope, wallUs: number): void;
-  /** Called when a request through this gateway has ended. */
-  onEnded?(outcome: RequestOutcome): void;
 }
 
 /** A further port of the node, which lives as long as the runtime. */
@@ -283,6 +281,5 @@ export class NodeRuntime {
     const why = answer === null ? describeFailure(live, ending.refused) : {};
     this.log.info({ request, model: question.model, outcome, servedBy, server, ...why }, 'request ended');
     this.operations.onEnded(ending);
-    this.events.onEnded?.(ending);
   }
 }

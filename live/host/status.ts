@@ -154,8 +154,8 @@ export async function statusOf(folder: string): Promise<NodeStatus> {
 }
 
 /** Runs the same diagnosis inside the node, for its metrics and dashboard. */
-export async function diagnoseRunning(host: AdminHost, settings: NodeSettings): Promise<Diagnosis> {
-  const { folder, identity } = host;
+export async function diagnoseRunning(host: AdminHost): Promise<Diagnosis> {
+  const { folder, identity, settings } = host;
   const report = await reportRunning(host);
   // Measuring every file would block the node.
   const disk = diskOf(folder, report.pods?.bytes ?? 0);

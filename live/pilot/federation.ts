@@ -1,6 +1,7 @@
 /**
  * The launcher: runs a scenario on one machine, with one process and one ordinary node folder per node. layout.ts prepares the
  * folders, node-child.ts supervises each node-process.ts, and ../recording/live-recorder.ts feeds the dashboard.
+ * standalone-node.ts follows a node that has been restarted with `node start`.
  */
 import { existsSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
@@ -23,18 +24,21 @@ import { layOut, type PreparedNode, type LayoutOptions } from './layout.ts';
 import { keepReserve, withReserve } from '../devices/reserve.ts';
 import { listDamagedLogs } from '../devices/record-log.ts';
 import { checkStoredFormat } from '../devices/stored-format.ts';
-import type { NodeReport } from '../recording/report-messages.ts';
+import type { NodeReport, ReportMessage } from '../recording/report-messages.ts';
 import { renewAdmissions } from './local-operators.ts';
 import { callAdmin } from '../folder/admin-socket.ts';
 import { lockFolder } from '../base/folder-lock.ts';
+import { reuseRecent } from '../ops/recent.ts';
+import { diagnoseFederation } from './diagnosis.ts';
+import { followStandalone } from './standalone-node.ts';
 
 export interface FederationOptions extends LayoutOptions {
   /** Delay before a crashed node is restarted. By default it is not restarted. */
   readonly restartAfterMs?: number;
   /** Called when a node's process exits unexpectedly. */
   readonly onLost?: (name: string, reason: string) => void;
-  /** Called when a node that exited is running again. */
-  readonly onBack?: (name: string) => void;
+  /** Called when a node that exited is running again. `isStandalone` is as in `RunningNode`. */
+  readonly onBack?: (name: string, isStandalone: boolean) => void;
   /** Called every ten seconds while a node loads a model. */
   readonly onLoading?: (name: string, model: string, seconds: number) => void;
   /** Aborts the start, and stops any nodes that have started. */
@@ -49,7 +53,10 @@ export interface RunningNode {
   readonly url: string;
   /** The process id, which is also written to the file `pid` in the node's folder. */
   readonly pid: number;
+  /** True while the launcher's own process for this node runs. */
   readonly isRunning: boolean;
+  /** True while `watershed node start` runs the node instead. Its user port then needs a key, and `url` does not apply. */
+  readonly isStandalone?: boolean;
   /** While the disk is full, the node serves reads and refuses writes. */
   readonly isDiskFull: boolean;
   /** Paths of the damaged record logs that were preserved in its folder when it last started. */
@@ -76,6 +83,8 @@ export interface Federation {
 const MAX_NODES = 64;
 const RENEWAL_CHECK_MS = 24 * 3_600_000;
 const MONEY_MS = 5_000;
+/** Open dashboards share a diagnosis for this long. */
+const DIAGNOSIS_MS = 2_000;
 const PID_FILE = 'pid';
 const MAX_RESTART_MS = 60_000;
 
@@ -128,6 +137,9 @@ async function startIn(scenario: ResolvedScenario, options: FederationOptions): 
 interface Member extends PreparedNode {
   child: NodeChild | null;
   isKilled: boolean;
+  isStandalone: boolean;
+  /** Ends the search for a process that `node start` has started in the node's folder. */
+  following: AbortController | null;
   damagedLogs: readonly string[];
   /** The latest report, or null if the node is not running or has not reported yet. */
   report: NodeReport | null;
@@ -139,7 +151,7 @@ class LiveFederation implements Federation {
   private isStopping = false;
   private readonly onLost: (name: string, reason: string) => void;
   private readonly onLoading: FederationOptions['onLoading'];
-  private readonly onBack: (name: string) => void;
+  private readonly onBack: NonNullable<FederationOptions['onBack']>;
   private readonly release: () => void;
   private readonly log: Logger;
   private readonly folder: string;
@@ -157,6 +169,8 @@ class LiveFederation implements Federation {
       ...one,
       child: null,
       isKilled: false,
+      isStandalone: false,
+      following: null,
       damagedLogs: [],
       report: null,
     }));
@@ -164,6 +178,7 @@ class LiveFederation implements Federation {
       ...headerOf(scenario),
       source: 'live',
       startedWallMs: Date.now(),
+      hasDiagnosis: true,
       faults: [],
       periodUs: FRAME_PERIOD_MS * 1_000,
     };
@@ -198,6 +213,11 @@ class LiveFederation implements Federation {
       })),
     );
     recorder.source.readMoney = () => this.money.read();
+    recorder.source.readProblems = reuseRecent(DIAGNOSIS_MS, () =>
+      diagnoseFederation(
+        this.nodes.map((node, i) => ({ ...node, id: members[i]!.id, isStopped: !hasProcess(node) })),
+      ),
+    );
     this.writer = new SessionWriter(recorder.source, resolve(folder), (error) =>
       this.log.warn({ reason: String(error) }, 'the dashboard could not be recorded'),
     );
@@ -208,7 +228,7 @@ class LiveFederation implements Federation {
   }
 
   get nodes(): RunningNode[] {
-    return this.members.map(({ spec, folder, url, child, report, damagedLogs }) => ({
+    return this.members.map(({ spec, folder, url, child, isStandalone, report, damagedLogs }) => ({
       name: spec.name,
       cluster: spec.cluster,
       types: spec.types,
@@ -216,6 +236,7 @@ class LiveFederation implements Federation {
       url,
       pid: child?.pid ?? 0,
       isRunning: child?.isRunning ?? false,
+      isStandalone,
       isDiskFull: report?.isDiskFull ?? false,
       damagedLogs,
       view: report?.view ?? null,
@@ -239,6 +260,7 @@ class LiveFederation implements Federation {
     this.isStopping = true;
     clearInterval(this.renewals);
     await this.writer.readLastMoney();
+    for (const { following } of this.members) following?.abort();
     await Promise.all(this.members.map(({ child }) => child?.stop()));
     removeFederationFile(this.folder);
     this.recorder.close();
@@ -258,13 +280,13 @@ class LiveFederation implements Federation {
 
   async restart(name: string): Promise<void> {
     const member = this.find(name);
-    if (member.child?.isRunning === true) throw new Error(`${name} is running`);
+    if (member.child?.isRunning === true || member.isStandalone) throw new Error(`${name} is running`);
     await this.open(member);
     await this.boot(member);
   }
 
   async renew(withinMs?: number): Promise<void> {
-    const running = this.nodes.filter(({ isRunning }) => isRunning);
+    const running = this.nodes.filter(hasProcess);
     for (const cluster of new Set(running.map((node) => node.cluster))) {
       const folders = running.filter((node) => node.cluster === cluster).map(({ folder }) => folder);
       try {
@@ -278,30 +300,64 @@ class LiveFederation implements Federation {
 
   /** Starts a node's process and waits until it listens. */
   private async open(member: Member): Promise<void> {
-    const place = this.members.indexOf(member);
-    this.recorder.onState(place, 'starting');
+    member.following?.abort();
+    this.setState(member, 'starting');
     const child = new NodeChild(member, (message) => {
-      if (message.type === 'report') member.report = message;
-      if (message.type === 'ended') this.money.lifelines.take(member.spec.cluster, message, message.priority);
       if (message.type === 'loading') this.onLoading?.(member.spec.name, message.model, message.seconds);
       else if (message.type !== 'listening' && message.type !== 'ready' && message.type !== 'failed')
-        this.recorder.onMessage(place, message);
+        this.takeReport(member, message);
     });
     member.child = child;
     writePid(member.folder, child.pid);
     this.log.info({ node: member.spec.name, process: child.pid }, 'started');
     member.isKilled = false;
     void child.exited.then((inOrder) => {
-      // The recording ends with the nodes' last state, and not with an outage.
-      if (!this.isStopping) this.recorder.onState(place, 'down');
       member.report = null;
-      if (this.isStopping || member.isKilled || !child.wasReady) return;
-      const reason = child.reason ?? (inOrder ? 'it was told to stop' : 'its process ended');
-      this.log.error({ node: member.spec.name, reason }, 'a node was lost');
-      this.onLost(member.spec.name, reason);
+      // The recording ends with the nodes' last state, and not with an outage.
+      if (this.isStopping) return;
+      this.setState(member, 'down');
+      this.awaitReturn(member);
+      if (member.isKilled || !child.wasReady) return;
+      this.reportLoss(member, child.reason ?? (inOrder ? 'it was told to stop' : 'its process ended'));
       if (this.restartAfterMs !== null) this.restartLater(member, this.restartAfterMs);
     });
     await child.waitFor('listening');
+  }
+
+  /** Follows the node whenever `node start` runs it, until the launcher starts it again or stops. */
+  private awaitReturn(member: Member): void {
+    const { name } = member.spec;
+    member.following = new AbortController();
+    const events = {
+      onFound: () => {
+        member.isStandalone = true;
+        this.log.info({ node: name }, 'a node runs outside the launcher');
+        this.onBack(name, true);
+      },
+      onMessage: (message: ReportMessage) => this.takeReport(member, message),
+      onLost: () => {
+        member.isStandalone = false;
+        this.setState(member, 'down');
+        this.reportLoss(member, 'its process ended');
+      },
+    };
+    void followStandalone(member.folder, this.recorder.startedWallUs, events, member.following.signal);
+  }
+
+  private takeReport(member: Member, message: ReportMessage): void {
+    if (message.type === 'report') member.report = message;
+    if (message.type === 'ended') this.money.lifelines.take(member.spec.cluster, message, message.priority);
+    this.recorder.onMessage(this.members.indexOf(member), message);
+  }
+
+  private setState(member: Member, state: 'starting' | 'down'): void {
+    member.report = null;
+    this.recorder.onState(this.members.indexOf(member), state);
+  }
+
+  private reportLoss({ spec: { name } }: Member, reason: string): void {
+    this.log.error({ node: name, reason }, 'a node was lost');
+    this.onLost(name, reason);
   }
 
   /** Restarts with exponential backoff, because a full disk or an occupied port may be temporary. */
@@ -309,7 +365,7 @@ class LiveFederation implements Federation {
     const timer = setTimeout(() => {
       if (this.isStopping) return;
       this.restart(name).then(
-        () => this.onBack(name),
+        () => this.onBack(name, false),
         ({ message: reason }: Error) => {
           if (reason !== message) this.log.error({ node: name, reason }, 'a node failed to restart');
           this.restartLater(this.find(name), Math.min(MAX_RESTART_MS, 2 * afterMs), reason);
@@ -332,6 +388,10 @@ class LiveFederation implements Federation {
     if (member === undefined) throw new Error(`no node is called ${name}`);
     return member;
   }
+}
+
+function hasProcess({ isRunning, isStandalone = false }: RunningNode): boolean {
+  return isRunning || isStandalone;
 }
 
 /** Removes the old pid file even if the new one cannot be written, so that a reused pid is never killed by mistake. */

@@ -4,20 +4,16 @@
  */
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { Envelope } from '../../core/kernel/envelope.ts';
-import type { NOTED } from '../../core/schema/kinds.ts';
 import type { Launch } from '../node/config.ts';
 import { NodeHost } from '../host/node-host.ts';
 import type { NodeRuntime } from '../host/runtime.ts';
-import type { RequestOutcome } from '../http/inference/gateway-user.ts';
 import type { LiveNode } from '../node/live-node.ts';
 import { flushLog, openLog } from '../base/log.ts';
 import { readinessOf } from '../node/readiness.ts';
-import { DecisionReports } from '../recording/decision-reports.ts';
-import { NodeReports } from '../recording/node-reports.ts';
+import type { LauncherFeed } from '../recording/launcher-feed.ts';
+import type { ReportMessage } from '../recording/report-messages.ts';
 import type { FromNode, ToNode } from './process-messages.ts';
 
-const REPORT_MS = 1_000;
 /** Messages about requests wait this long, so that the launcher wakes up once for many of them. */
 const BATCH_MS = 50;
 /** A booted node waits this long for another member, so that its health check passes once the launcher has started. */
@@ -32,8 +28,7 @@ if (folder === undefined || process.send === undefined)
 const log = openLog(join(folder, 'node.log'), { pid: process.pid, node: name });
 let host: NodeHost | null = null;
 let onStart = (_startedWallUs: number): void => undefined;
-let reports: NodeReports | null = null;
-let decided: DecisionReports | null = null;
+let feed: LauncherFeed | null = null;
 let isStopping = false;
 const batch: FromNode[] = [];
 
@@ -54,7 +49,7 @@ process.on('uncaughtException', (error) => fail(error));
 
 async function open(launch: Launch): Promise<void> {
   try {
-    host = new NodeHost(folder!, log, fail, { launch, onLoading, onListening, onNoted, onEnded });
+    host = new NodeHost(folder!, log, fail, { launch, onLoading, onListening });
     await host.start();
     if (!isStopping) await reportReady(host.runtime!.live);
   } catch (error) {
@@ -69,36 +64,22 @@ function onLoading(model: string, seconds: number): void {
 }
 
 /** Waits until all nodes listen, so that none of them misses its seeds. */
-async function onListening({ live }: NodeRuntime): Promise<void> {
-  reports = new NodeReports(live);
+async function onListening({ operations }: NodeRuntime): Promise<void> {
+  feed = operations.follow({ send: sendReport });
   send({ type: 'listening' });
-  setInterval(report, REPORT_MS).unref();
-  decided = new DecisionReports(live, await new Promise((resolve) => (onStart = resolve)));
+  feed.setStart(await new Promise((resolve) => (onStart = resolve)));
 }
 
 async function reportReady(node: LiveNode): Promise<void> {
   const endMs = performance.now() + JOIN_MS;
   while (readinessOf(node).phase === 'isolated' && performance.now() < endMs) await sleep(BATCH_MS);
   send({ type: 'ready' });
-  report();
+  feed!.report();
 }
 
-function onNoted(envelope: Envelope<typeof NOTED>, wallUs: number): void {
-  const message = reports?.noted(envelope, wallUs) ?? null;
-  if (message !== null) sendLater(message);
-}
-
-function onEnded(ending: RequestOutcome): void {
-  if (reports !== null) sendLater(reports.ended(ending));
-}
-
-function report(): void {
-  if (reports === null || isStopping) return;
-  send(reports.status(host?.runtime?.user?.openCount ?? 0, decided?.height ?? null));
-  const standing = reports.takeStanding();
-  if (standing !== null) send({ type: 'standing', standing });
-  const decisions = decided?.takeNews() ?? null;
-  if (decisions !== null) send({ type: 'decisions', decisions });
+function sendReport(message: ReportMessage): void {
+  if (message.type === 'note' || message.type === 'ended') sendLater(message);
+  else if (!isStopping) send(message);
 }
 
 function send(message: FromNode): void {

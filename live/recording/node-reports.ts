@@ -33,7 +33,7 @@ export class NodeReports {
       request: `${live.ids.idOf(envelope.origin)}/${envelope.originBoot}/${envelope.n}`,
       step: {
         wallUs,
-        node: live.config.name,
+        node: nameOf(live, live.driver.node.self),
         what: NOTES[noted.note] as TraceStep['what'],
         stage: STAGES[noted.stage]!,
         about: noted.chosen === envelope.from ? null : nameOf(live, noted.chosen),

@@ -20,7 +20,7 @@ export interface FrameHeader {
   readonly durationUs: number;
   /** Start of a live federation, in ms since 1970. */
   readonly startedWallMs?: number;
-  /** Set by a node that serves its problems with its live dashboard. */
+  /** Set if the live dashboard's server also lists the current problems. */
   readonly hasDiagnosis?: true;
   /** Interval between frames. */
   readonly periodUs: number;

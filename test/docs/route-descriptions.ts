@@ -179,6 +179,11 @@ export const OTHER_ROUTES: Groups = {
     'GET /manifest': "Returns the node's name and manifest.",
     'GET /models': "Lists the published models in the node's registry.",
     'GET /money': 'Returns billing data, for the dashboard of `watershed live`.',
+    'GET /problems': "Lists the node's current problems, for the dashboard of `watershed live`.",
+    'GET /reports':
+      "Streams the node's state and requests to `watershed live`, after a restart with `node start`.",
+    'POST /v1/ask':
+      'Runs a prompt from the dashboard of `watershed live` as on the user port, but without a key.',
     'GET /rollback':
       'Returns the state of a [rollback](../internals/rollbacks.md), for `node acknowledge-restore`.',
     'GET /usage-database': 'Streams a consistent copy of `usage.mdb`, for `node backup`.',

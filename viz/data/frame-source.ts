@@ -1,3 +1,4 @@
+import type { Finding } from '../../formats/problem-groups.ts';
 import type { Decisions } from '../../sim/record/decisions.ts';
 import type { Frame, FrameHeader, RequestTrace } from '../../sim/record/frame.ts';
 import type { Money } from './money.ts';
@@ -15,6 +16,8 @@ export interface FrameSource {
   readonly traces: readonly RequestTrace[];
   readonly decisions: Decisions;
   readMoney(): Promise<Money>;
+  /** Returns the current problems, errors first. The dashboard asks for them if the header sets `hasDiagnosis`. */
+  readProblems?(): Promise<readonly Finding[]>;
   /** Subscribes to new frames and request traces. Returns a function that unsubscribes. */
   subscribe(onFrame: OnFrame, onTrace: OnTrace): () => void;
 }
@@ -32,6 +35,7 @@ export class MemoryFrameSource implements FrameSource {
   readonly header: FrameHeader;
   decisions: Decisions = { proposals: [], rules: [] };
   readMoney = (): Promise<Money> => Promise.resolve({ money: [], lifelines: [] });
+  readProblems?: () => Promise<readonly Finding[]>;
   private readonly bounds: MemoryBounds;
   private heldFrames: Frame[] = [];
   private readonly heldTraces: RequestTrace[] = [];

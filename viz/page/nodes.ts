@@ -3,7 +3,7 @@ import type { Frame, FrameHeader, NodeState, MembershipView, Standings } from '.
 import { modelsOfNode } from '../data/standings.ts';
 import { shortNodeName } from '../words/sentences.ts';
 import { TRUST_LEVELS } from '../words/trust.ts';
-import type { Subject } from './store.ts';
+import type { Store, Subject } from './store.ts';
 
 /** A node with several types is drawn as the first matching type in this list. */
 export const MAIN_TYPES = ['gateway', 'compute', 'bridge', 'index', 'pod-host'] as const;
@@ -33,6 +33,12 @@ export function nodesOf({ nodes }: FrameHeader, cluster: string, type?: string):
 export function clusterOf({ nodes }: FrameHeader, selection: Subject | null): string | undefined {
   if (selection?.kind === 'cluster') return selection.name;
   return nodes.find(({ name }) => selection?.kind === 'node' && name === selection.name)?.cluster;
+}
+
+/** Returns the names of the nodes that are down at the playback position. */
+export function findDownNodes(store: Store): Set<string> {
+  const states = store.frameAt(store.positionUs)?.states ?? [];
+  return new Set(store.header.nodes.flatMap(({ name }, i) => (states[i] === 'down' ? name : [])));
 }
 
 export function mainTypeRank(types: readonly string[]): number {

@@ -18,7 +18,7 @@ import { Denied, sendDenied } from './denied.ts';
 import type { ApiKey } from './key-quotas.ts';
 import { rolesOf, type Role } from './roles.ts';
 import { ROUTES, type RouteRule } from './route-policy.ts';
-import { userPortOf } from './user-listener.ts';
+import { isAnonymousRequest, userPortOf } from './user-listener.ts';
 import { PEER_SITE } from '../../net/transport.ts';
 import { findLockError } from '../../../core/economy/ledger/restrictions.ts';
 import { explain } from '../../../core/wording/reason.ts';
@@ -46,7 +46,7 @@ const RECOVERING = 'this node is recovering lost records; retry later, or use an
 
 /** Returns true if the route policy applies to the request. */
 export function isGuarded(request: Request): boolean {
-  return userPortOf(request)?.isAnonymous !== true || ALWAYS_GUARDED.test(request.path);
+  return !isAnonymousRequest(request) || ALWAYS_GUARDED.test(request.path);
 }
 
 export function createGuard(live: LiveNode, authenticator: Authenticator): RequestHandler {

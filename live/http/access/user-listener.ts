@@ -8,6 +8,7 @@ import {
   type IncomingMessage,
   type RequestListener,
   type Server,
+  type ServerResponse,
 } from 'node:http';
 import { createServer as createHttpsServer, Server as HttpsServer } from 'node:https';
 import { BlockList, createServer, isIPv6, type AddressInfo, type Socket } from 'node:net';
@@ -31,10 +32,16 @@ const HANDSHAKE_MS = 10_000;
 const KEEP_ALIVE_MS = 130_000;
 
 const listeners = new WeakMap<IncomingMessage, UserListener>();
+const ownerRequests = new WeakSet<IncomingMessage>();
 
 /** Returns the user port if the request arrived on it. */
 export function userPortOf(request: IncomingMessage): UserListener | undefined {
   return listeners.get(request);
+}
+
+/** Returns true if a request needs no key: it arrived on an anonymous user port, or from the owner of the node's folder. */
+export function isAnonymousRequest(request: IncomingMessage): boolean {
+  return userPortOf(request)?.isAnonymous === true || ownerRequests.has(request);
 }
 
 /** Returns the regions that may process an inference request that names none. */
@@ -137,6 +144,13 @@ export class UserListener {
   /** True if requests need no key. This is a property of the port, and never depends on the caller's address. */
   get isAnonymous(): boolean {
     return this.live.config.launch !== undefined;
+  }
+
+  /** Serves a request from the admin socket with this port's settings. Only the folder's owner can send one, so it needs no key. */
+  serveOwner(request: IncomingMessage, response: ServerResponse): void {
+    listeners.set(request, this);
+    ownerRequests.add(request);
+    this.live.handler(request, response);
   }
 
   /** True while a response waits for its client to read. A large one may not have been written in full yet. */

@@ -85,9 +85,9 @@ async function assemble(root: HTMLElement, source: Source, options: DashboardOpt
   const store = new Store(source, await source.load(), clock, idPrefix);
   const closing = new AbortController();
   const { signal } = closing;
-  drawHeader(store, root);
+  drawHeader(store, root, signal);
   if (!store.isLive) await drawOverview(store, root);
-  else if (store.header.hasDiagnosis) void followProblems(root, signal);
+  else if (store.isRunning && store.header.hasDiagnosis) void followProblems(root, signal);
   const views = new ViewSwitch(store, root, VIEWS, signal);
   new Player(store, root, signal, drawFinder(store, root));
   new Timeline(store, root, signal);

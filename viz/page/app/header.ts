@@ -1,3 +1,5 @@
+import { counted } from '../../../formats/quantity-text.ts';
+import { findDownNodes } from '../nodes.ts';
 import { revealSide } from '../inspector/side-panel.ts';
 import { VERDICT } from '../overview/verdict.ts';
 import type { Store } from '../store.ts';
@@ -12,12 +14,16 @@ const SIGNS: Readonly<Record<string, string>> = {
   recorded: '■',
 };
 
-export function drawHeader(store: Store, root: HTMLElement): void {
+export function drawHeader(store: Store, root: HTMLElement, signal: AbortSignal): void {
   const { header, summary } = store;
   root.querySelector('.bar h1')!.textContent = header.name;
   root.querySelector('.bar .about')!.textContent = header.about;
   const facts = root.querySelector('.facts')!;
-  facts.append(factOf('source', describeSource(store)));
+  const source = facts.appendChild(factOf('source', describeSource(store))).querySelector('dd')!;
+  store.onChange(() => {
+    const text = describeSource(store);
+    if (source.textContent !== text) source.textContent = text;
+  }, signal);
   if (!store.isLive) facts.append(factOf('seed', String(header.seed)));
   if (summary !== null) facts.append(factOf('digest', summary.digest));
   const verdict = summary?.verdict ?? (store.isRunning ? 'live' : store.isLive ? 'recorded' : 'unfinished');
@@ -46,13 +52,16 @@ export function showVariant(root: HTMLElement, variant: string): void {
 }
 
 /** Says whether the data is simulated or live, because both look the same on the map. */
-function describeSource({ header, isRunning }: Store): string {
+function describeSource(store: Store): string {
+  const { header, isRunning } = store;
   const { source, startedWallMs, nodes } = header;
   if (source === 'run') return 'simulated';
-  if (startedWallMs === undefined) return `${nodes.length} live nodes`;
+  const down = findDownNodes(store).size;
+  const size = counted(nodes.length - down, 'live node') + (down === 0 ? '' : ` (${down} down)`);
+  if (startedWallMs === undefined) return size;
   const start = new Date(startedWallMs);
   const day = isRunning ? 'since' : `from ${start.toLocaleDateString('en-GB', { dateStyle: 'medium' })},`;
-  return `${nodes.length} live nodes ${day} ${start.toTimeString().slice(0, 5)}`;
+  return `${size} ${day} ${start.toTimeString().slice(0, 5)}`;
 }
 
 function factOf(name: string, value: string): HTMLElement {

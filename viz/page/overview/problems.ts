@@ -1,4 +1,4 @@
-/** Shows the diagnosis of the node that serves a live dashboard, in place of a recorded run's overview. */
+/** Shows the diagnosis of a running cluster or federation, in place of a recorded run's overview. */
 import { groupByCause, type Finding } from '../../../formats/problem-groups.ts';
 import { element } from '../elements.ts';
 
@@ -7,7 +7,7 @@ const POLL_MS = 5_000;
 const UNKNOWN: Finding = {
   severity: 'warning',
   message: "The cluster's state is unknown.",
-  remedy: 'The node does not answer, or your session has ended.',
+  remedy: 'The server does not answer, or your session has ended.',
 };
 
 export async function followProblems(root: HTMLElement, signal: AbortSignal): Promise<void> {

@@ -145,16 +145,17 @@ class AskPage {
     this.field('map').hidden = true;
     this.field('answer').replaceChildren();
     this.place.store.select(null);
-    const requestId = await this.stream(signal);
+    const url = this.field('gateway').value;
+    const requestId = await this.stream(url, signal);
     if (requestId === undefined) return;
-    const trace = await this.awaitTrace(targets, requestId, signal);
+    const trace = await this.awaitTrace(targets, url, requestId, signal);
     if (trace === null || signal.aborted) return;
     this.place.store.select({ kind: 'request', name: trace.id }, trace);
     this.field('map').hidden = false;
   }
 
   /** Shows the answer as it arrives. Returns the request's id, if the gateway accepted the request. */
-  private async stream(signal: AbortSignal): Promise<string | undefined> {
+  private async stream(url: string, signal: AbortSignal): Promise<string | undefined> {
     const [send, stop, answer] = ['send', 'stop', 'answer'].map((name) => this.field(name));
     send.disabled = true;
     stop.hidden = false;
@@ -165,7 +166,7 @@ class AskPage {
     };
     try {
       const key = this.field('key').value.trim();
-      const outcome = await ask(this.field('gateway').value, this.question, key, onPiece, signal);
+      const outcome = await ask(url, this.question, key, onPiece, signal);
       const { text, embedding } = outcome.answer ?? {};
       if (outcome.answer !== undefined)
         answer.textContent = text ?? `An embedding of ${embedding?.length} numbers.`;
@@ -185,12 +186,13 @@ class AskPage {
 
   private async awaitTrace(
     targets: AskTargets,
+    url: string,
     requestId: string,
     signal: AbortSignal,
   ): Promise<RequestTrace | null> {
     for (let tries = 0; tries < TRACE_TRIES && !signal.aborted; tries++) {
       await new Promise((resolve) => setTimeout(resolve, TRACE_PAUSE_MS));
-      const id = await findTraceId(targets, requestId).catch(() => null);
+      const id = await findTraceId(targets, url, requestId).catch(() => null);
       const trace = id === null ? null : await this.place.store.source.trace(id).catch(() => null);
       if (trace !== null) return trace;
     }

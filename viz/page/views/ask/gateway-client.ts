@@ -33,9 +33,15 @@ export async function readTargets(): Promise<AskTargets | null> {
   return response?.ok === true ? ((await response.json()) as AskTargets) : null;
 }
 
-/** Returns the id under which the dashboard lists a request, or null if it is unknown. */
-export async function findTraceId({ hidesIds }: AskTargets, requestId: string): Promise<string | null> {
-  if (!hidesIds) return requestId;
+/** Returns the id under which the dashboard lists a request that was sent to `url`, or null if it is unknown. */
+export async function findTraceId(
+  { hidesIds, gateways }: AskTargets,
+  url: string,
+  requestId: string,
+): Promise<string | null> {
+  // An id is GATEWAY/BOOT/NUMBER. Under `node start`, a gateway leaves its cluster out of its name.
+  if (!hidesIds)
+    return [gateways.find((one) => one.url === url)!.name, ...requestId.split('/').slice(-2)].join('/');
   const response = await fetch(`ask/trace?${new URLSearchParams({ request: requestId }).toString()}`);
   return response.ok ? ((await response.json()) as { id: string }).id : null;
 }

@@ -7,6 +7,7 @@ import {
   type PodState,
   type TrustRow,
 } from '../../../data/status-view.ts';
+import { findDownNodes } from '../../nodes.ts';
 import { throttleFetch } from '../../polling.ts';
 import {
   buttonOf,
@@ -191,17 +192,22 @@ export class Lists {
 
   private drawModels(models: readonly ModelRow[]): HTMLElement[] {
     const items: HTMLElement[] = [];
+    const down = findDownNodes(this.store);
+    const countRunning = ({ nodes }: ModelRow): number => nodes.filter((node) => !down.has(node)).length;
     let model = '';
     for (const row of models) {
       if (row.model !== model) {
         model = row.model;
         const nodes = models
           .filter((one) => one.model === model)
-          .reduce((sum, one) => sum + one.nodes.length, 0);
+          .reduce((sum, one) => sum + countRunning(one), 0);
         items.push(headingOf(shortNodeName(model), nodes, 'node'));
       }
       const { button, item } = rowOf('model', row.model);
-      const count = counted(row.nodes.length, 'node');
+      const running = countRunning(row);
+      const count =
+        counted(running, 'node') +
+        (running === row.nodes.length ? '' : ` (${row.nodes.length - running} down)`);
       const [name, note] =
         row.nodes.length === 0
           ? ['Not running', `version ${row.version}`]
