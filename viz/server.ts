@@ -9,6 +9,7 @@ import { pipeline } from 'node:stream/promises';
 import { createGzip } from 'node:zlib';
 import { Server as SocketServer } from 'socket.io';
 import type { Frame } from '../sim/record/frame.ts';
+import { CurrentResults } from './current-results.ts';
 import type { FrameSource } from './data/frame-source.ts';
 import { LiveView } from './data/live-view.ts';
 import { isHostAllowed } from '../formats/host-check.ts';
@@ -53,19 +54,30 @@ export class PortTaken extends ViewError {}
 /** Interval at which completed live requests are sent to the dashboard in a batch. */
 const BUNDLE_MS = 250;
 const MAX_BUNDLE = 500;
+/** The pages of added runs ask below their own URL. */
+const RESULTS_STATE = ['/results-state', '/runs/:name/results-state'];
 
 /**
- * Starts the dashboard server for a run or a live federation.
+ * Starts the dashboard server for a run or a live federation. It switches to the new results after a rerun into the folder.
  * @throws ViewError if the run is unreadable, the dashboard is not built, or the port is unavailable
  */
-export async function serveView(options: ViewOptions): Promise<ServedView> {
+export function serveView(options: ViewOptions): Promise<ServedView> {
+  const { source } = options;
+  return serveSite(typeof source === 'string' ? [source] : [], () => openSite(options), options);
+}
+
+/** A page with its data and routes, which `serveSite` serves. */
+export interface Site extends Omit<ServedView, 'url'> {
+  readonly router: RequestHandler;
+}
+
+/** @throws ViewError if the run is unreadable, or the dashboard is not built */
+export async function openSite(options: Omit<ViewOptions, 'port' | 'host'>): Promise<Site> {
   const { source, page = 'main' } = options;
   const pageFolder = findPageFolder(page, options.pageFolder);
   const run = typeof source === 'string' ? allowReruns(await openRun(source)) : null;
   const view = typeof source === 'object' ? new LiveView(source) : run;
   const added = new Map<string, { readonly view: RunView; readonly router: RequestHandler }>();
-  const host = options.host ?? '127.0.0.1';
-  const names = [hostname(), host];
   const router = express.Router();
   if (options.routes !== undefined) router.use(options.routes);
   if (typeof source === 'object' && source.readProblems !== undefined)
@@ -76,6 +88,41 @@ export async function serveView(options: ViewOptions): Promise<ServedView> {
     else void one.router(request, response, next);
   });
   router.use(routerOf(view, serveFolder(pageFolder, page)));
+  return {
+    router,
+    addRun: async (name, folder) => {
+      const opened = allowReruns(await openRun(folder));
+      if (added.has(name)) await opened.close();
+      else added.set(name, { view: opened, router: routerOf(opened, serveFolder(pageFolder, 'main')) });
+      return `runs/${encodeURIComponent(name)}/`;
+    },
+    close: async () => {
+      for (const one of [...[...added.values()].map(({ view }) => view), ...(run === null ? [] : [run])]) {
+        sequencesOf(one).close();
+        await one.close();
+      }
+    },
+  };
+}
+
+/**
+ * Serves a site, and opens it again whenever a rerun has replaced the results in `folders`.
+ * @throws ViewError if `open` does, or the port is unavailable
+ */
+export async function serveSite(
+  folders: readonly string[],
+  open: () => Promise<Site>,
+  { port: wantedPort, host = '127.0.0.1', source }: Pick<ViewOptions, 'port' | 'host' | 'source'>,
+): Promise<ServedView> {
+  const current = await CurrentResults.open(folders, open);
+  const names = [hostname(), host];
+  const router = express.Router();
+  router.use((_request, _response, next) => void current.refresh().then(() => next()));
+  router.get(
+    RESULTS_STATE,
+    (_request, response) => void response.json(folders.length === 0 ? null : current.state),
+  );
+  router.use((request, response, next) => current.results.router(request, response, next));
   const server = createServer(createApp(hostGuard(names), router));
   const sockets = new SocketServer(server, {
     serveClient: false,
@@ -88,29 +135,21 @@ export async function serveView(options: ViewOptions): Promise<ServedView> {
   });
   const stop = typeof source === 'object' ? broadcastUpdates(source, sockets) : () => undefined;
   try {
-    await listen(server, options.port, host);
+    await listen(server, wantedPort, host);
   } catch (error) {
     stop();
-    await run?.close();
+    await current.close();
     throw error;
   }
   const { port } = server.address() as AddressInfo;
   return {
     url: `http://${host.includes(':') ? `[${host}]` : host}:${port}/`,
-    addRun: async (name, folder) => {
-      const opened = allowReruns(await openRun(folder));
-      if (added.has(name)) await opened.close();
-      else added.set(name, { view: opened, router: routerOf(opened, serveFolder(pageFolder, 'main')) });
-      return `runs/${encodeURIComponent(name)}/`;
-    },
+    addRun: (name, folder) => current.results.addRun(name, folder),
     close: async () => {
       stop();
       server.closeAllConnections();
       await sockets.close();
-      for (const one of [...[...added.values()].map(({ view }) => view), ...(run === null ? [] : [run])]) {
-        sequencesOf(one).close();
-        await one.close();
-      }
+      await current.close();
     },
   };
 }
@@ -144,6 +183,7 @@ export function mountLiveView(
   const app = createApp(
     (request, response, next) => {
       if (request.path === '/socket.io/') sockets.engine.handleRequest(request as never, response);
+      else if (request.path === '/results-state') response.json(null);
       else next();
     },
     routerOf(new LiveView(source), serveFiles(files)),

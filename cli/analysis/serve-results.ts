@@ -8,7 +8,7 @@ import type { AggregateRun } from '../../viz/figures/aggregate-charts.ts';
 import type { Board } from '../../viz/figures/board.ts';
 import type { Viewer } from '../../viz/figures/rerun-state.ts';
 import type { StudyData } from '../../viz/figures/study-data.ts';
-import { serveView, type ServedView } from '../../viz/server.ts';
+import { openSite, type Site } from '../../viz/server.ts';
 import { Reruns } from './reruns.ts';
 
 /** Returns why the runs of a study cannot be repeated in this process, or null if they can. */
@@ -27,22 +27,21 @@ export function findObstacle({ scenario: { extensions = [] } }: StudyFile): stri
 }
 
 /** `study` is null for an aggregate run, and for a study that does not store its scenarios. */
-export async function serveResults(
+export async function openResultsSite(
   data: StudyData | AggregateRun | AggregatePair | Board,
   study: StudyFile | null,
-  port: number,
-): Promise<ServedView> {
+): Promise<Site> {
   const routes = express.Router();
   routes.get('/api/results', (_request, response) => void response.json(data));
-  const served = await serveView({ port, page: 'study', routes });
-  if (data.kind !== 'study') return served;
+  const site = await openSite({ page: 'study', routes });
+  if (data.kind !== 'study') return site;
   const viewer: Viewer = {
     build: buildIdOf(),
     obstacle: study === null ? data.missingScenarios! : findObstacle(study),
   };
   routes.get('/api/viewer', (_request, response) => void response.json(viewer));
-  if (study === null) return served;
-  const reruns = new Reruns(study, (name, folder) => served.addRun(name, folder));
+  if (study === null) return site;
+  const reruns = new Reruns(study, (name, folder) => site.addRun(name, folder));
   routes.get(
     '/api/results/:run',
     ({ params }, response) => void response.json(reruns.aggregateRun(params.run)),
@@ -60,9 +59,9 @@ export async function serveResults(
     })
     .get(({ params }, response) => void response.json(reruns.stateOf(params.run)));
   return {
-    ...served,
+    ...site,
     close: async () => {
-      await served.close();
+      await site.close();
       await reruns.close();
     },
   };

@@ -2,11 +2,12 @@
 import { ViewError } from '../../viz/data/view.ts';
 import { boardOf, type Board } from '../../viz/figures/board.ts';
 import { MIN_MEMBERS } from '../../viz/figures/disclosure.ts';
+import { serveSite, type Site } from '../../viz/server.ts';
 import { readAggregateRun } from '../../viz/study/aggregate-reader.ts';
 import { resultsHtml } from '../../viz/study/report-file.ts';
 import { isAggregateRun } from '../aggregate/refusal.ts';
 import { printError } from '../terminal/lines.ts';
-import { serveResults } from './serve-results.ts';
+import { openResultsSite } from './serve-results.ts';
 import { serveUntilStopped } from './serve.ts';
 import { exportView } from './view-export.ts';
 import type { ResultsOptions } from './view-results.ts';
@@ -18,8 +19,9 @@ export async function viewBoard(folder: string, options: ResultsOptions): Promis
       html: resultsHtml(await readBoard(folder, options)),
       warnings: [],
     }));
-  return await serveUntilStopped(`The board's page for ${folder}`, options, async () =>
-    serveResults(await readBoard(folder, options), null, options.port),
+  const open = async (): Promise<Site> => await openResultsSite(await readBoard(folder, options), null);
+  return await serveUntilStopped(`The board's page for ${folder}`, options, () =>
+    serveSite([folder], open, { port: options.port }),
   );
 }
 

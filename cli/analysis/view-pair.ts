@@ -5,12 +5,14 @@ import type { Pair } from '../../sim/run/divergence.ts';
 import { exportPair } from '../../viz/export.ts';
 import type { Comparison } from '../../viz/data/comparison.ts';
 import { RunPair } from '../../viz/pair/run-pair.ts';
-import { servePair } from '../../viz/pair/serve-pair.ts';
+import { openPairSite } from '../../viz/pair/serve-pair.ts';
+import { ViewError } from '../../viz/data/view.ts';
+import { serveSite, type Site } from '../../viz/server.ts';
 import { printError } from '../terminal/lines.ts';
 import { USAGE } from '../terminal/usage.ts';
 import { serveUntilStopped } from './serve.ts';
 import { exportView } from './view-export.ts';
-import { findMisusedOption, hasResults, serveResultsIn, writeResults } from './view-results.ts';
+import { findMisusedOption, hasResults, openResultsIn, writeResults } from './view-results.ts';
 import type { ViewRunOptions } from './view.ts';
 import { clearProgressLine, showProgressLine } from '../terminal/progress-line.ts';
 
@@ -23,14 +25,20 @@ export async function viewPair(folders: Pair<string>, options: ViewRunOptions): 
     return USAGE;
   }
   const both = folders.join(' and ');
-  const isAggregate = hasResults(folders[0]);
-  if (isAggregate && (options.export ?? options.figures) !== undefined)
+  if (hasResults(folders[0]) && (options.export ?? options.figures) !== undefined)
     return await writeResults(folders, options);
   if (options.export !== undefined)
     return await exportView(both, options.export, () => exportPair(folders, () => compare(folders)));
   return await serveUntilStopped(`Dashboard for ${both}`, options, () =>
-    isAggregate ? serveResultsIn(folders, options) : servePair(folders, VERSION, { port: options.port }),
+    serveSite(folders, () => open(folders, options), { port: options.port }),
   );
+}
+
+/** Checks the folders again, because a rerun may have another fidelity. */
+async function open(folders: Pair<string>, options: ViewRunOptions): Promise<Site> {
+  const mismatch = findMismatch(folders);
+  if (mismatch !== null) throw new ViewError(mismatch);
+  return await (hasResults(folders[0]) ? openResultsIn(folders, options) : openPairSite(folders, VERSION));
 }
 
 function findMismatch(folders: Pair<string>): string | null {

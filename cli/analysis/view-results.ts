@@ -9,7 +9,7 @@ import { ViewError } from '../../viz/data/view.ts';
 import type { AggregatePair } from '../../viz/figures/aggregate-pair.ts';
 import type { AggregateRun } from '../../viz/figures/aggregate-charts.ts';
 import type { StudyData } from '../../viz/figures/study-data.ts';
-import type { ServedView } from '../../viz/server.ts';
+import type { Site } from '../../viz/server.ts';
 import { readAggregatePair, readAggregateRun } from '../../viz/study/aggregate-reader.ts';
 import { writeFigures } from '../../viz/study/figure-files.ts';
 import { holdsPersonalData, resultsHtml } from '../../viz/study/report-file.ts';
@@ -18,7 +18,7 @@ import { PERSONAL_DATA } from '../../viz/words/personal-data.ts';
 import { parseMetricFilter } from '../experiments/study-options.ts';
 import { printError, printLine } from '../terminal/lines.ts';
 import { isSystemError, USAGE } from '../terminal/usage.ts';
-import { findObstacle, serveResults } from './serve-results.ts';
+import { findObstacle, openResultsSite } from './serve-results.ts';
 import { readEarlierStudy } from '../../migrations/studies/first-study.ts';
 import { findNeededRelease } from '../../sim/record/release.ts';
 import { counted } from '../../formats/quantity-text.ts';
@@ -84,16 +84,13 @@ function parseLabel(pair: string): [string, string] {
 }
 
 /** @throws ViewError */
-export async function serveResultsIn(
-  folder: string | Pair<string>,
-  { port, label }: ResultsOptions,
-): Promise<ServedView> {
+export async function openResultsIn(folder: string | Pair<string>, { label }: ResultsOptions): Promise<Site> {
   const [data, study] = await readResults(folder, label);
   const obstacle = study && findObstacle(study);
   if (obstacle !== null) printError(obstacle);
   const needed = study && findNeededRelease('a run of this study', study.version);
   const shown = needed === null || data.kind !== 'study' ? data : { ...data, notes: [...data.notes, needed] };
-  return await serveResults(shown, study, port);
+  return await openResultsSite(shown, study);
 }
 
 /** Handles `--figures` and `--export`. Returns the exit code. */

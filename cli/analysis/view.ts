@@ -1,6 +1,6 @@
 import { existsSync, readdirSync, statSync } from 'node:fs';
 import { join } from 'node:path';
-import { serveView } from '../../viz/server.ts';
+import { openSite, serveSite, type Site } from '../../viz/server.ts';
 import { printError } from '../terminal/lines.ts';
 import { USAGE } from '../terminal/usage.ts';
 import { serveUntilStopped } from './serve.ts';
@@ -9,7 +9,7 @@ import { exportView } from './view-export.ts';
 import {
   findMisusedOption,
   hasResults,
-  serveResultsIn,
+  openResultsIn,
   writeResults,
   type ResultsOptions,
 } from './view-results.ts';
@@ -34,12 +34,14 @@ export async function viewRun(run: string | undefined, options: ViewRunOptions):
     return USAGE;
   }
   if (options.board === true) return await viewBoard(folder, options);
-  const isResults = hasResults(folder);
-  if (isResults && (options.export ?? options.figures) !== undefined)
+  if (hasResults(folder) && (options.export ?? options.figures) !== undefined)
     return await writeResults(folder, options);
   if (options.export !== undefined) return await exportView(folder, options.export);
+  // A rerun may have another fidelity.
+  const open = (): Promise<Site> =>
+    hasResults(folder) ? openResultsIn(folder, options) : openSite({ source: folder });
   return await serveUntilStopped(`Dashboard for ${folder}`, options, () =>
-    isResults ? serveResultsIn(folder, options) : serveView({ source: folder, port: options.port }),
+    serveSite([folder], open, { port: options.port }),
   );
 }
 

@@ -116,8 +116,8 @@ export class RunFolder implements Reel {
     makeFolder(path);
     if (!isRunOrEmpty(path))
       throw new Error('the folder is not empty and does not contain a run; choose another folder');
-    const absent = ['pod-requests.jsonl', 'proposals.jsonl', 'rules.jsonl'];
-    for (const name of ['summary.json', 'trace.jsonl', ...absent]) rmSync(join(path, name), { force: true });
+    // The summary goes first. Overwriting the files in place would change them under a reader that has them open.
+    for (const name of RUN_FILES.toReversed()) rmSync(join(path, name), { force: true });
     // The summary has the version too, but a run that is killed has no summary.
     const resolved = { hash: wrapResolved(scenario).hash, version: VERSION, scenario };
     writeFileSync(join(path, 'scenario.json'), `${JSON.stringify(resolved, null, 1)}\n`);

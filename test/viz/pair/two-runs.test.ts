@@ -12,7 +12,8 @@ import type { ResolvedScenario } from '../../../sim/scenario/resolved.ts';
 import { buildPage } from '../../../viz/build.ts';
 import { exportPair } from '../../../viz/export.ts';
 import { RunPair } from '../../../viz/pair/run-pair.ts';
-import { servePair } from '../../../viz/pair/serve-pair.ts';
+import { openPairSite } from '../../../viz/pair/serve-pair.ts';
+import { serveSite } from '../../../viz/server.ts';
 import { runCommandLine } from '../../live/support/terminal.ts';
 import { smallScenarioWith, load, SMALL } from '../../sim/support/scenario-text.ts';
 import { expectAccessible } from '../support/accessibility.ts';
@@ -147,7 +148,8 @@ describe('two runs side by side', function () {
     }
 
     it('shows the differences, and moves both runs to the first one', async () => {
-      const served = await servePair([pathOf('late'), pathOf('early')], VERSION, { port: 0, pageFolder });
+      const folders = [pathOf('late'), pathOf('early')] as const;
+      const served = await serveSite(folders, () => openPairSite(folders, VERSION, pageFolder), { port: 0 });
       try {
         const page = await browser.browser.newPage({ viewport: { width: 1440, height: 900 } });
         const errors: Error[] = [];

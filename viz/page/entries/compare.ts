@@ -3,6 +3,7 @@ import type { Comparison } from '../../data/comparison.ts';
 import { SideBySide } from '../compare/side-by-side.ts';
 import { element } from '../elements.ts';
 import { readEmbeddedFiles } from '../source/embedded-files.ts';
+import { followResults } from '../source/follow-results.ts';
 import { memorySource } from '../source/memory-source.ts';
 import { serverSource } from '../source/server-source.ts';
 import type { Source } from '../source/source.ts';
@@ -13,6 +14,7 @@ const COMPARISON = 'comparison.json';
 async function showPair(main: HTMLElement): Promise<void> {
   const embedded = await readEmbeddedFiles();
   const isExport = COMPARISON in embedded;
+  if (!isExport) await followResults();
   const sourceOf = (side: string): Source | Promise<Source> => {
     if (!isExport) return serverSource(`runs/${side}/`);
     const own = Object.entries(embedded).filter(([name]) => name.startsWith(`${side}/`));

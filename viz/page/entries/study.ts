@@ -9,6 +9,7 @@ import type { Viewer } from '../../figures/rerun-state.ts';
 import type { StudyData } from '../../figures/study-data.ts';
 import { element } from '../elements.ts';
 import { readEmbeddedFiles } from '../source/embedded-files.ts';
+import { followResults } from '../source/follow-results.ts';
 import { showAggregatePair, showAggregateRun } from '../study/aggregate-page.ts';
 import { showBoard } from '../study/board-page.ts';
 import { ask } from '../study/run-panel.ts';
@@ -16,6 +17,7 @@ import { showStudy } from '../study/study-page.ts';
 
 async function show(root: HTMLElement): Promise<void> {
   const [embedded] = Object.values(await readEmbeddedFiles()) as (Uint8Array | undefined)[];
+  if (embedded === undefined) await followResults();
   const run = embedded === undefined ? new URLSearchParams(location.search).get('run') : null;
   const data = (
     embedded === undefined

@@ -1,6 +1,7 @@
 import { io } from 'socket.io-client';
 import type { Frame } from '../../../sim/record/frame.ts';
 import { NotFound } from '../../data/view.ts';
+import { showNewResults } from './follow-results.ts';
 import { ServerUnreachable, Source, type LiveHandlers, type Transport } from './source.ts';
 
 /** Creates a source for the run that the server has at a relative URL, e.g. `runs/a/`. Default: the page's own URL. */
@@ -57,9 +58,7 @@ class HttpTransport implements Transport {
     const id = response.headers.get('Watershed-Run') ?? '';
     if (this.runId === '') this.runId = id;
     if (id === this.runId) return;
-    // The URL fragment refers to the previous run.
-    history.replaceState(null, '', location.pathname);
-    location.reload();
+    showNewResults();
     throw new ServerUnreachable('The server is now serving a different run.');
   }
 }
