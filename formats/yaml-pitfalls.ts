@@ -37,9 +37,26 @@ export function findTypo(text: string, at: number): [found: string, expected: st
   if (/^\s*(?:- )?[\w/.-]+\s*：/.test(line)) return ['a full-width colon', 'an ordinary colon and a space'];
   const [, key, value] = /^\s*(?:- )?([\w/.-]+):([^\s/:][^\s]*)/.exec(line) ?? [];
   if (key !== undefined) return [`a space is missing after "${key}:"`, `"${key}: ${value}"`];
-  if (/^[^\s:#\[\]{}"'&*!|>%@`-][^:#\[\]{}"]*$/.test(line) && /\n\s*[\w/.-]+:\s/.test(text))
+  const hasKeys = /\n\s*[\w/.-]+:\s/.test(text);
+  if (!hasKeys) return null;
+  const colonless = findMissingColon(line);
+  if (colonless !== null) return colonless;
+  if (/^[^\s:#\[\]{}"'&*!|>%@`-][^:#\[\]{}"]*$/.test(line))
     return ['this line is neither a key with a value nor a comment', '"# " before a title or comment'];
   return null;
+}
+
+/** Recognises a key without its colon. Keys start in lower case, and titles usually do not. */
+function findMissingColon(line: string): [found: string, expected: string] | null {
+  const [, key, value = ''] =
+    /^\s*([a-z][\w/.-]*)(?: +([[{"'].*|[^:]*))?$/.exec(line.replace(/\s+#.*/, '')) ?? [];
+  if (key === undefined) return null;
+  const corrected = `"${`${key}: ${value}`.trimEnd()}"`;
+  const mayBeText = /^\w+ +[a-z]/i.test(value);
+  return [
+    `a colon is missing after "${key}"`,
+    mayBeText ? `${corrected}, or "# " before a comment` : corrected,
+  ];
 }
 
 /** Restores numbers such as `100.000` and `1.200` to their typed text, because YAML would reduce them to `100` and `1.2`. */

@@ -386,6 +386,20 @@ const CASES: Case[] = [
     '"weight: 2"',
   ],
   [
+    'a missing colon',
+    'duration: 2min',
+    'duration: 2min\nwarmUp 10s',
+    '3:1: a colon is missing after "warmUp"',
+    '"warmUp: 10s"',
+  ],
+  [
+    'a missing colon in an indented line',
+    '    people: 10',
+    '    people 10',
+    '27:5: a colon is missing after "people"',
+    '"people: 10"',
+  ],
+  [
     'a title without #',
     'duration: 2min',
     'My small story\nduration: 2min',
