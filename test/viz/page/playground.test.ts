@@ -206,6 +206,21 @@ faults:
     }
   });
 
+  it('puts the chosen scenario into the URL, which opens it again', async () => {
+    const served = await servePlayground(0, null, site);
+    try {
+      await page.goto(`${served.url}?scenario=quorum-large.yaml`);
+      await page.selectOption(at('scenario'), 'pilot-three-clusters.yaml');
+      expect(page.url()).to.equal(`${served.url}?scenario=pilot-three-clusters.yaml`);
+      await page.reload();
+      expect(await page.inputValue(at('scenario'))).to.equal('pilot-three-clusters.yaml');
+      await choose({ 'mine.yaml': SMALL });
+      await page.waitForURL(`${served.url}?scenario=`);
+    } finally {
+      await served.close();
+    }
+  });
+
   it('opens with six questions, and explores aggregate scenarios with and without the editor', async () => {
     const served = await servePlayground(0, null, site);
     const quorum = join(SHIPPED, '../examples/studies/quorum-large.yaml');

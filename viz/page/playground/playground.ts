@@ -100,6 +100,7 @@ export class Playground {
       if (!this.mayDiscard()) return this.showChoice();
       this.own = {};
       this.open(choice.value, builtIn[choice.value]);
+      history.replaceState(null, '', `?${new URLSearchParams({ scenario: this.name }).toString()}`);
     });
     this.find('open').addEventListener('click', () => input.click());
     input.addEventListener('change', () => {
@@ -135,6 +136,8 @@ export class Playground {
     } else if (this.mayDiscard()) {
       this.own = files;
       this.open(scenario.name, scenario.text);
+      // No link can open the user's file, and the old one would name another scenario.
+      history.replaceState(null, '', '?scenario=');
     }
   }
 
