@@ -1,3 +1,4 @@
+import { SharedAxes } from './shared-axes.ts';
 import type { StoreChange, Store } from './store.ts';
 import { TimeWindow } from './time-window.ts';
 
@@ -5,7 +6,7 @@ export const SPEEDS = [1, 2, 5, 10, 30, 60, 120];
 /** The default speed is the slowest one that plays the whole run within this time. */
 const COMFORTABLE_SECONDS = 45;
 
-/** The playback position, speed and visible time range. Dashboards that share a clock move together. */
+/** The playback position, speed and visible time range. Dashboards that share a clock move together, and share their axes. */
 export class Clock {
   positionUs = 0;
   isPlaying = false;
@@ -13,6 +14,7 @@ export class Clock {
   isFollowing = false;
   speed = 1;
   readonly window = new TimeWindow();
+  readonly axes = new SharedAxes();
   private stores: readonly Store[] = [];
   private animation = 0;
 
@@ -44,7 +46,8 @@ export class Clock {
   detach(store: Store): void {
     this.stores = this.stores.filter((one) => one !== store);
     this.positionUs = Math.min(this.positionUs, this.endUs);
-    this.tell('window', 'position');
+    this.axes.forget(store);
+    this.tell('window', 'axes', 'position');
   }
 
   /** Moves to the newest frame if the clock is following. */

@@ -65,7 +65,8 @@ export function drawOutcomes(
   const bins = binFrames(store, spanUs, fromUs, untilUs);
   const xInside = (timeUs: number): number => x(Math.min(Math.max(timeUs, fromUs), untilUs));
   const { series } = store;
-  const most = max(bins, ({ counts }) => counts.reduce((sum, count) => sum + count, 0)) ?? 0;
+  const ownMost = max(bins, ({ counts }) => counts.reduce((sum, count) => sum + count, 0)) ?? 0;
+  const [, most] = store.clock.axes.cover(store, 'outcomes', `per ${spanUs}`, [0, ownMost]);
   const y = scaleLinear([0, Math.max(most, 1)], [bottom, top]).nice(3);
   parent.selectAll('*').remove();
   const round = y.ticks(3).filter((tick) => Number.isInteger(tick) && tick > 0 && most > 0);

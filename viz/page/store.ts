@@ -82,6 +82,7 @@ export type StoreChange =
   | 'position'
   | 'moment'
   | 'window'
+  | 'axes'
   | 'playback'
   | 'selection'
   | 'request-trace'

@@ -49,7 +49,7 @@ export class Timeline {
     this.listenToPointer();
     this.draw();
     store.onChange((changed) => {
-      if (changed.has('frames') || changed.has('window')) this.draw();
+      if (changed.has('frames') || changed.has('window') || changed.has('axes')) this.draw();
       else if (changed.has('position')) this.placeHead();
       if (changed.has('request-trace')) this.markTrace();
       if (changed.has('selection')) this.markFault();

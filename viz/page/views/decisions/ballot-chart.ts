@@ -5,6 +5,7 @@ import { formatClock } from '../../../words/clock.ts';
 import type { ChartData } from '../../download/downloads.ts';
 import type { Figure } from '../../download/standalone-svg.ts';
 import { niceSpanAbove } from '../../outcomes-chart.ts';
+import type { Store } from '../../store.ts';
 import { tableOf } from '../../table.ts';
 import { TIME_AXIS } from '../../playback/timeline.ts';
 
@@ -24,12 +25,14 @@ export const RANKED = 'ranked the candidates';
 type Scale = ScaleLinear<number, number>;
 
 /** Draws a proposal's votes over time against its thresholds. The part after the playback position is faded. */
-export function drawBallots(svg: SVGSVGElement, proposal: ProposalHistory, atUs: number): void {
+export function drawBallots(svg: SVGSVGElement, proposal: ProposalHistory, store: Store): void {
+  const atUs = store.positionUs;
   const { width, height } = svg.getBoundingClientRect();
   const [fromUs, untilUs] = spanOf(proposal);
   const known = stepsOf(proposal);
   const steps = known.length === 0 ? [] : [...known, { ...known.at(-1)!, atUs: untilUs }];
-  const most = Math.max(1, ...steps.map(({ electorate }) => electorate));
+  const voters = Math.max(1, ...steps.map(({ electorate }) => electorate));
+  const [, most] = store.clock.axes.cover(store, 'ballots', 'votes', [0, voters]);
   const x = scaleLinear([fromUs, untilUs], [LEFT, Math.max(LEFT + 1, width - RIGHT)]);
   const turns = milestonesOf(proposal);
   const top = 8 + LINE * turns.length;

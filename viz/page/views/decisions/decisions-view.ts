@@ -79,7 +79,7 @@ class DecisionsPage {
       if (changed.has('frames') && store.isLive) refresh();
       if (changed.has('selection')) this.followSelection();
       if (REDRAWN.some((one) => changed.has(one))) this.draw();
-      else if (changed.has('position')) this.drawChart();
+      else if (changed.has('position') || changed.has('axes')) this.drawChart();
     }, signal);
     refresh();
   }
@@ -186,7 +186,7 @@ class DecisionsPage {
     const isElection = shown.candidates !== undefined;
     this.find('figcaption .yes').textContent = isElection ? RANKED : 'yes';
     for (const part of ['.no', '.yes-needed']) this.find(`figcaption ${part}`).hidden = isElection;
-    drawBallots(this.find<SVGSVGElement>('.ballots svg'), shown, this.place.store.positionUs);
+    drawBallots(this.find<SVGSVGElement>('.ballots svg'), shown, this.place.store);
     if (this.tabled === shown) return;
     this.tabled = shown;
     const details = this.find('details');

@@ -83,7 +83,8 @@ export class MetricChart {
     const values = series.lines.flatMap(({ points }) => points.flatMap(([, value]) => value ?? []));
     const low = Math.min(0, min(values) ?? 0);
     const high = Math.max(0, max(values) ?? 0);
-    y.domain([low, high === low ? 1 : high])
+    const [from, to] = this.store.clock.axes.cover(this.store, 'metric', series.id, [low, high]);
+    y.domain([from, to === from ? 1 : to])
       .range([height - BOTTOM, TOP])
       .nice(height / 60);
     const ticks = y.ticks(Math.max(2, height / 60));

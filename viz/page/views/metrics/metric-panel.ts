@@ -61,6 +61,7 @@ export class MetricPanel {
     signal.addEventListener('abort', () => resizing.disconnect());
     store.onChange((changed) => {
       if (changed.has('options') || changed.has('frames')) refresh();
+      if (changed.has('axes')) this.draw();
       if (changed.has('position')) this.chart.movePlayhead();
     }, signal);
     refresh();

@@ -30,6 +30,7 @@ const TOP = 8;
 const PART_WIDTH = 12;
 const TICK_PITCH = 20;
 const PAUSE_MS = 500;
+const REDRAWN = ['options', 'window', 'frames', 'axes'] as const;
 
 type Part = LatencyBucket & { readonly fromUs: number; readonly untilUs: number };
 
@@ -71,7 +72,7 @@ export class LatencyChart {
       store.moveTo(slowest.endedUs);
     });
     store.onChange((changed) => {
-      if (changed.has('options') || changed.has('window') || changed.has('frames')) this.refresh();
+      if (REDRAWN.some((one) => changed.has(one))) this.refresh();
       else if (changed.has('position')) this.placeHead();
     }, signal);
   }
@@ -135,8 +136,10 @@ export class LatencyChart {
     const answered = this.parts.filter(({ count }) => count > 0);
     svg.attr('aria-label', describeAll(answered));
     if (answered.length === 0) return;
-    const leastUs = Math.min(...answered.map(({ p50Us }) => p50Us!));
-    const mostUs = Math.max(...answered.map(({ slowest }) => slowest!.spanUs));
+    const [leastUs, mostUs] = store.clock.axes.cover(store, 'latency', 'latency', [
+      Math.min(...answered.map(({ p50Us }) => p50Us!)),
+      Math.max(...answered.map(({ slowest }) => slowest!.spanUs)),
+    ]);
     const y = scaleLog([Math.max(leastUs / 1.3, 100), mostUs * 1.1], [bottom, TOP]);
     for (const { atUs, untilUs } of store.faults)
       svg
