@@ -38,7 +38,7 @@ export function printBills(result: AggregateResult): void {
     const tariff = findFeatured(choice);
     const status = choice.adopted === null ? ' (not adopted)' : '';
     printTable(
-      `Bills in ${choice.cluster}: ${tariff.name}${status} compared with today's tariff, month ${tariff.month}`,
+      `Bills in ${choice.cluster}: ${tariff.name}${status} compared with today's tariff, at today's use`,
       [BILLS_HEADER, ...listBillRows(tariff, listSplits(result))],
     );
     printLine(`  today: ${describePrices(choice.today, currency)}`);

@@ -5,7 +5,8 @@
 
 scenario: metering
 about: >
-  Three tariffs raise about the same revenue. Most members use less than the mean, so they outvote the heavy users.
+  Three tariffs raise about the same revenue after the assumed response to prices. Most members use less than the mean,
+  so they outvote the heavy users.
 fidelity: aggregate
 duration: 1y
 include: [regions.yaml, llm-demand.yaml]

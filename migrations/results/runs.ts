@@ -1,4 +1,6 @@
 /** Converts the records of earlier releases' runs. Those of releases up to 0.2.0 had sentences in place of reason codes. */
+import type { BillRecord } from '../../sim/aggregate/bill-comparison.ts';
+import type { TariffChoice } from '../../sim/aggregate/tariff-choices.ts';
 import type { Fact, RequestTraceStep } from '../../sim/record/frame.ts';
 import {
   because,
@@ -26,6 +28,22 @@ export function hasCohorts({
   readonly measurements?: readonly Measurement[];
 }): boolean {
   return measurements.some(({ metric }) => metric.name === 'demand met, %');
+}
+
+/**
+ * Runs of 0.6.0 did not count the members who pay less at today's use. The count after the response is the same if no
+ * member of a cohort responds.
+ */
+export function upgradeTariffChoice(choice: TariffChoice): TariffChoice {
+  const upgradeCohort = (cohort: BillRecord): BillRecord => {
+    const { payLessAtSameUse = cohort.responding === 0 ? cohort.payLess : null } =
+      cohort as Partial<BillRecord>;
+    return { ...cohort, payLessAtSameUse };
+  };
+  return {
+    ...choice,
+    tariffs: choice.tariffs.map((one) => ({ ...one, cohorts: one.cohorts.map(upgradeCohort) })),
+  };
 }
 
 export function upgradeTrace<S extends Trace>(trace: S): S {

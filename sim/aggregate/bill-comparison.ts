@@ -4,29 +4,32 @@ import { Dependents, type Population, type UseCharges } from './bill-dependents.
 import { quintilesOfCohort } from './cohorts.ts';
 import { MICROS } from './context.ts';
 import { billTotal } from './demand.ts';
+import type { Halves } from './population.ts';
 import type { Member, MemberForecast } from './subscribers.ts';
 import type { NamedTariff } from './tariff-schedule.ts';
+import type { TodaysUse } from './todays-use.ts';
 
-/** One cohort's monthly bills under today's tariff and under another. */
-export interface BillRecord {
+/** One cohort's monthly bills under today's tariff and under another. A middle quintile has a cohort for each half. */
+export interface BillRecord extends Halves {
   readonly group: string;
   /** The quintiles of income and of use, as in `CohortRecord`. */
   readonly quintile: number;
   readonly useQuintile: number;
-  /** 0 if the cohort has members only in the month of another tariff. */
   readonly members: number;
   readonly billsBefore: number;
+  /** The new bills at today's use, and the members whose bill is then higher than today, and lower. */
+  readonly billsAtSameUse: number;
+  readonly payMoreAtSameUse: number;
+  /** Null if a saved run did not count them. */
+  readonly payLessAtSameUse: number | null;
+  /** The same three figures after the members' assumed response to the prices. */
   readonly billsAfter: number;
-  /** Members whose bill is higher than today, and lower. */
   readonly payMore: number;
   readonly payLess: number;
   readonly requestsBefore: number;
   readonly requestsAfter: number;
   /** Members who change their number of requests. */
   readonly responding: number;
-  /** `billsAfter` and `payMore` if no member changed their use. */
-  readonly billsAtSameUse: number;
-  readonly payMoreAtSameUse: number;
   /** The part of `billsAfter` that is assumed to go unpaid, and the members who owe it. */
   readonly unpaid: number;
   readonly debtors: number;
@@ -36,10 +39,10 @@ export interface BillRecord {
 
 /** The sets of members whose use can be isolated from some sums of bills. */
 export interface Exposure {
-  /** From the sums of `billsBefore` and `billsAfter`. */
-  readonly bills: readonly Population[];
-  /** With the sum of `billsAtSameUse` as well. */
+  /** From the sums of `billsBefore` and `billsAtSameUse`. */
   readonly atSameUse: readonly Population[];
+  /** With the sum of `billsAfter` as well. */
+  readonly bills: readonly Population[];
 }
 
 export interface BillComparison {
@@ -50,91 +53,71 @@ export interface BillComparison {
   readonly jointExposures: readonly Exposure[];
 }
 
-/** The members of one month, with their forecasts under today's tariff and under another, all in the same order. */
-export interface TariffForecast {
-  readonly tariff: NamedTariff;
-  readonly members: readonly Member[];
-  readonly before: readonly MemberForecast[];
-  readonly after: readonly MemberForecast[];
-}
-
 export function compareBills(
+  use: TodaysUse,
   today: NamedTariff,
-  forecasts: readonly TariffForecast[],
+  tariffs: readonly NamedTariff[],
   coinMicros: number,
 ): BillComparison[] {
-  const cohorts = listCohorts(forecasts);
-  const dependents = new Dependents(
-    cohorts.map(({ numbers }) => [...numbers]),
-    coinMicros,
-  );
-  const charges = forecasts.map(({ tariff, members, before, after }) => ({
-    before: useChargesOf(today, members, (at) => before[at].billMicros),
-    after: useChargesOf(tariff, members, (at) => after[at].billMicros),
-    atSameUse: useChargesOf(tariff, members, (at) => after[at].sameUseMicros),
+  const cohorts = listCohorts(use.members);
+  const dependents = new Dependents(cohorts, coinMicros);
+  const before = useChargesOf(today, use.today, 'billMicros');
+  const forecasts = tariffs.map((tariff) => use.forecast(tariff));
+  const charges = tariffs.map((tariff, i) => ({
+    atSameUse: useChargesOf(tariff, forecasts[i], 'sameUseMicros'),
+    after: useChargesOf(tariff, forecasts[i], 'billMicros'),
   }));
-  return forecasts.map((forecast, i) => {
-    const { before, after, atSameUse } = charges[i];
-    const places = new Map(cohorts.map(({ cohort }) => [cohort, [] as number[]]));
-    forecast.members.forEach(({ cohort }, place) => places.get(cohort)!.push(place));
-    return {
-      cohorts: cohorts.map(({ cohort, group }) => ({
-        group,
-        ...quintilesOfCohort(cohort),
-        ...sumBills(forecast, places.get(cohort)!, coinMicros),
-      })),
-      exposure: {
-        bills: [
-          ...dependents.ofSum(before),
-          ...dependents.ofSum(after),
-          ...dependents.ofDifferences([after], [before]),
-        ],
-        atSameUse: [
-          ...dependents.ofSum(atSameUse),
-          ...dependents.ofDifferences([atSameUse], [before, after]),
-        ],
-      },
-      jointExposures: charges.slice(0, i).map((other) => ({
-        bills: dependents.ofDifferences([before, after], [other.before, other.after]),
-        atSameUse: [
-          ...dependents.ofDifferences([atSameUse], [other.before, other.after, other.atSameUse]),
-          ...dependents.ofDifferences([before, after], [other.atSameUse]),
-        ],
-      })),
-    };
-  });
+  return charges.map(({ atSameUse, after }, i) => ({
+    cohorts: cohorts.map((places) => {
+      const { group, cohort, useHalf, incomeHalf } = use.members[places[0]];
+      const bills = sumBills(use.today, forecasts[i], places, coinMicros);
+      return { group, ...quintilesOfCohort(cohort), useHalf, incomeHalf, ...bills };
+    }),
+    exposure: {
+      atSameUse: [
+        ...dependents.ofSum(before),
+        ...dependents.ofSum(atSameUse),
+        ...dependents.ofDifferences([atSameUse], [before]),
+      ],
+      bills: [...dependents.ofSum(after), ...dependents.ofDifferences([after], [before, atSameUse])],
+    },
+    jointExposures: charges.slice(0, i).map((other) => ({
+      atSameUse: dependents.ofDifferences([atSameUse], [other.atSameUse]),
+      bills: [
+        ...dependents.ofDifferences([after], [other.atSameUse, other.after]),
+        ...dependents.ofDifferences([atSameUse], [other.after]),
+      ],
+    })),
+  }));
 }
 
-/** Lists the cohorts that have a member in the month of any forecast. */
-function listCohorts(
-  forecasts: readonly TariffForecast[],
-): { cohort: number; group: string; numbers: Set<number> }[] {
-  const cohorts = new Map<number, ReturnType<typeof listCohorts>[number]>();
-  for (const { members } of forecasts)
-    for (const { cohort, group, number } of members) {
-      if (!cohorts.has(cohort)) cohorts.set(cohort, { cohort, group, numbers: new Set() });
-      cohorts.get(cohort)!.numbers.add(number);
-    }
-  return [...cohorts.values()].sort((a, b) => a.cohort - b.cohort);
+/** Returns each cohort's members, as indexes into `members`. */
+function listCohorts(members: readonly Member[]): number[][] {
+  const cohorts = new Map<number, number[]>();
+  members.forEach(({ cohort, useHalf, incomeHalf }, place) => {
+    const key = 9 * cohort + 3 * useHalf + incomeHalf;
+    if (!cohorts.has(key)) cohorts.set(key, []);
+    cohorts.get(key)!.push(place);
+  });
+  return [...cohorts].sort(([a], [b]) => a - b).map(([, places]) => places);
 }
 
 function useChargesOf(
   tariff: NamedTariff,
-  members: readonly Member[],
-  billAt: (place: number) => number,
+  forecasts: readonly MemberForecast[],
+  bill: 'billMicros' | 'sameUseMicros',
 ): UseCharges {
   const price = tariff.blocks.find((block) => block.microsPerThousand > 0)?.microsPerThousand ?? 0;
   const fixedMicros = billTotal(tariff, 0, 0).micros;
-  const micros = new Map<number, number>();
-  members.forEach(({ number }, place) => micros.set(number, billAt(place) - fixedMicros));
-  return { micros, price };
+  return { micros: forecasts.map((one) => one[bill] - fixedMicros), price };
 }
 
 function sumBills(
-  { before, after }: TariffForecast,
+  before: readonly MemberForecast[],
+  after: readonly MemberForecast[],
   places: readonly number[],
   coinMicros: number,
-): Omit<BillRecord, 'group' | 'quintile' | 'useQuintile'> {
+): Omit<BillRecord, 'group' | 'quintile' | 'useQuintile' | keyof Halves> {
   const count = (test: (at: number) => boolean): number => sumOf(places, (at) => Number(test(at)));
   const requestsOf = ({ lifeline, others }: MemberForecast): number => lifeline + others;
   return {
@@ -149,6 +132,7 @@ function sumBills(
     responding: count((at) => Math.abs(requestsOf(after[at]) - requestsOf(before[at])) > 1e-6),
     billsAtSameUse: sumOf(places, (at) => after[at].sameUseMicros) / MICROS,
     payMoreAtSameUse: count((at) => after[at].sameUseMicros > before[at].billMicros),
+    payLessAtSameUse: count((at) => after[at].sameUseMicros < before[at].billMicros),
     unpaid: sumOf(places, (at) => after[at].unpaidMicros) / MICROS,
     // Rounding alone can take a bill less than a coin beyond the budget.
     debtors: count((at) => after[at].unpaidMicros >= coinMicros),

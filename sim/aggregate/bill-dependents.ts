@@ -5,8 +5,8 @@
 
 /** The charges for use behind one sum of bills. */
 export interface UseCharges {
-  /** By member number. People who do not subscribe in that month have no entry. */
-  readonly micros: ReadonlyMap<number, number>;
+  /** By member. */
+  readonly micros: readonly number[];
   /** The first price of the tariff that is not 0, or 0. */
   readonly price: number;
 }
@@ -15,7 +15,7 @@ export interface UseCharges {
 export type Population = readonly number[];
 
 export class Dependents {
-  /** The member numbers of each cohort. */
+  /** The members of each cohort, as indexes into `micros`. */
   private readonly cohorts: readonly (readonly number[])[];
   /** The unit to which bills are rounded. */
   private readonly coinMicros: number;
@@ -27,7 +27,7 @@ export class Dependents {
 
   /** Returns the members who have a charge for use. */
   ofSum({ micros }: UseCharges): Population[] {
-    return this.count([(member) => (micros.get(member) ?? 0) > 0]);
+    return this.count([(member) => micros[member] > 0]);
   }
 
   /** Returns the members who remain if one of `some` is subtracted from one of `others`. */
@@ -37,16 +37,13 @@ export class Dependents {
 
   private ofDifference(one: UseCharges, other: UseCharges): Population[] {
     if (one === other || one.price === 0 || other.price === 0) return [];
-    // NaN for a member of only one month, which fails every comparison.
     const gap = (member: number, factor: number): number =>
-      Math.abs((one.micros.get(member) ?? NaN) - factor * (other.micros.get(member) ?? NaN));
+      Math.abs(one.micros[member] - factor * other.micros[member]);
     const ratio = one.price / other.price;
     return this.count([
       (member) => gap(member, 1) > 0,
       // A reader can scale one sum by the ratio of the prices before subtracting it.
       (member) => gap(member, ratio) > (1 + ratio) * this.coinMicros,
-      (member) => !other.micros.has(member) && (one.micros.get(member) ?? 0) > 0,
-      (member) => !one.micros.has(member) && (other.micros.get(member) ?? 0) > 0,
     ]);
   }
 

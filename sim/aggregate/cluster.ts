@@ -18,6 +18,7 @@ import type { MonthRecord } from './records.ts';
 import { MonthTotals, Subscribers } from './subscribers.ts';
 import { TARIFF_STARTS } from './tariff-name.ts';
 import { TariffSchedule, type NamedTariff } from './tariff-schedule.ts';
+import { TodaysUse } from './todays-use.ts';
 import { Treasury } from './treasury.ts';
 import { UserGroup } from './user-group.ts';
 
@@ -62,6 +63,7 @@ export class Cluster {
   private readonly hardware: Hardware;
   /** The later tariffs that need no decision and are not adopted yet. */
   private readonly unvoted: ResolvedTariff[];
+  private knownUse: TodaysUse | undefined;
   private totals = new MonthTotals();
   /** Charges minus payments and rebates since the start, which the subscribers' balances must mirror. */
   private receivableMicros = 0;
@@ -82,6 +84,10 @@ export class Cluster {
     this.treasury = new Treasury(this.economy.spending);
     this.treasury.cashMicros = this.economy.cashMicros ?? 0;
     this.hardware = new Hardware(context, this);
+  }
+
+  get todaysUse(): TodaysUse {
+    return (this.knownUse ??= new TodaysUse(this.context.scenario, this.name, this.economy));
   }
 
   get tariff(): NamedTariff {
@@ -137,7 +143,7 @@ export class Cluster {
 
   /**
    * Adopts the later tariffs of a cluster without governance. A tariff with `equalRevenue` waits until the month before
-   * its start, whose demand sets its price, and the tariffs after it wait too.
+   * its start, to match the tariff that is then in force, and the tariffs after it wait too.
    */
   adoptWithoutVote(): void {
     const { month, settings, scenario } = this.context;

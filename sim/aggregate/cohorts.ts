@@ -31,14 +31,14 @@ export function quintilesOfCohort(index: number): Pick<CohortRecord, 'quintile' 
   return { quintile: Math.floor((index % COHORTS_PER_GROUP) / 5), useQuintile: QUINTILES[index % 5] };
 }
 
-/** Returns the quintile of each value, from 0. It is fast if there are few distinct values. Ties keep their order. */
-export function quintilesOf(values: Float64Array): Uint8Array {
+/** Returns the rank of each value, from 0. It is fast if there are few distinct values. Ties keep their order. */
+export function ranksOf(values: Float64Array): Uint32Array {
   const ranks = new Map<number, { next: number }>();
   for (const value of values) (ranks.get(value) ?? ranks.set(value, { next: 0 }).get(value)!).next++;
   let below = 0;
   for (const [, rank] of [...ranks].sort(([a], [b]) => a - b))
     [rank.next, below] = [below, below + rank.next];
-  return new Uint8Array(values.length).map((_, i) => (5 * ranks.get(values[i])!.next++) / values.length);
+  return new Uint32Array(values.length).map((_, i) => ranks.get(values[i])!.next++);
 }
 
 export function reportCohorts(

@@ -4,7 +4,7 @@ import { drawKeyed, keyOfName } from '../engine/seeds.ts';
 import { randomRoot } from '../extensions/random.ts';
 import { incomesOf } from '../people/economy/incomes.ts';
 import type { ResolvedPayers } from '../scenario/economy/resolved-economy.ts';
-import { cohortIndex, quintilesOf, UNKNOWN_INCOME } from './cohorts.ts';
+import { cohortIndex, ranksOf, UNKNOWN_INCOME } from './cohorts.ts';
 import { MICROS, type RunContext } from './context.ts';
 import type { IncomeRecord } from './records.ts';
 import type { UserGroup } from './user-group.ts';
@@ -35,6 +35,12 @@ export interface Span {
   readonly averageIncomeMicros: number;
 }
 
+/** A person's half of the cluster by use, and by income: 1 for the lower, 2 for the upper, and 0 for an unknown income. */
+export interface Halves {
+  readonly useHalf: number;
+  readonly incomeHalf: number;
+}
+
 export class Population {
   readonly count: number;
   readonly spans: Span[] = [];
@@ -46,6 +52,8 @@ export class Population {
   readonly hasBudget: Uint8Array;
   readonly level: Uint8Array;
   readonly cohort: Uint32Array;
+  readonly useHalf: Uint8Array;
+  readonly incomeHalf: Uint8Array;
   readonly neverPays: Uint8Array;
   /** The last month before the account is closed, or -1. */
   readonly lastMonth: Int16Array;
@@ -60,6 +68,8 @@ export class Population {
     this.incomeMicros = new Float64Array(count);
     this.hasBudget = new Uint8Array(count).fill(1);
     this.level = new Uint8Array(count);
+    this.useHalf = new Uint8Array(count);
+    this.incomeHalf = new Uint8Array(count).fill(UNKNOWN_INCOME);
     this.neverPays = new Uint8Array(count);
     this.lastMonth = new Int16Array(count).fill(-1);
     const root = randomRoot(context.scenario.seed, 'subscribers');
@@ -155,6 +165,7 @@ export class Population {
       .sort((a, b) => this.incomeMicros[a] - this.incomeMicros[b])
       .forEach((i, rank) => {
         byIncome[i] = 1 + Math.floor((5 * rank) / known.length);
+        this.incomeHalf[i] = 1 + Math.floor((2 * rank) / known.length);
       });
     const rates = new Float64Array(this.count);
     for (const span of this.spans) {
@@ -163,7 +174,9 @@ export class Population {
       for (let i = span.from; i < span.until; i++)
         rates[i] = members ? members.requests[i - span.from] / members.periodUs : byLevel[this.level[i]];
     }
-    const byUse = quintilesOf(rates);
+    const ranks = ranksOf(rates);
+    const byUse = ranks.map((rank) => Math.floor((5 * rank) / this.count));
+    this.useHalf.set(ranks.map((rank) => 1 + Math.floor((2 * rank) / this.count)));
     const cohort = new Uint32Array(this.count);
     for (const { group, from, until } of this.spans) {
       const named = this.groupNames.indexOf(group.name);

@@ -19,7 +19,7 @@ import { Hook } from './hook.ts';
 import { measureAggregate } from './measurements.ts';
 import type { ClusterEvent, IncomeRecord, MonthRecord, RunRecords } from './records.ts';
 import { serveMonth, type Period } from './serving.ts';
-import { listTariffChoices, saveMembersAtDecisions, type TariffChoice } from './tariff-choices.ts';
+import { listTariffChoices, type TariffChoice } from './tariff-choices.ts';
 import { findLostMoney } from './conservation.ts';
 import { listEvents } from './events.ts';
 import { PeerAccount } from './peer-account.ts';
@@ -139,7 +139,6 @@ export class AggregateSimulation {
         : this.months.slice(-clusters.length);
     for (const cluster of clusters) cluster.adoptWithoutVote();
     const decided = this.bodies.flatMap((body) => body.decideMonth());
-    saveMembersAtDecisions(context, clusters, decided);
     for (const cluster of clusters) cluster.beginMonth();
     this.last = { periods: serveMonth(context, clusters, this.outages), decided };
     for (const period of this.last.periods) this.periods.push(period);

@@ -11,7 +11,7 @@ import { MICROS, type RunContext } from './context.ts';
 import type { AggregateContext, ChurnBehaviour, SubscriberView } from './definitions.ts';
 import { billTotal, checkMeanSize } from './demand.ts';
 import { Planner } from './planner.ts';
-import { CHURN, Population, type Span } from './population.ts';
+import { CHURN, Population, type Halves, type Span } from './population.ts';
 import type { IncomeRecord } from './records.ts';
 import { StartChecks } from './start-checks.ts';
 import { ARREARS, LIFELINE, PAID, type UserGroup } from './user-group.ts';
@@ -49,7 +49,7 @@ export class MonthTotals {
 }
 
 /** A person who subscribes in the current month. */
-export interface Member {
+export interface Member extends Halves {
   readonly number: number;
   /** The key of the person's random streams. */
   readonly key: number;
@@ -63,8 +63,10 @@ export interface MemberForecast {
   readonly lifeline: number;
   readonly others: number;
   readonly billMicros: number;
-  /** The bill without the member's response to the prices. */
+  /** The bill without the member's response to the prices, and the tokens beyond the lifeline that it covers. */
   readonly sameUseMicros: number;
+  readonly sameUseTokens: number;
+  readonly prepaidTokens: number;
   /** The part of the bill that the member would not pay. */
   readonly unpaidMicros: number;
   /** True if the income in the member's table gives a budget below today's bill. */
@@ -83,7 +85,6 @@ export class Subscribers {
   private readonly planner: Planner;
   private cohorts: readonly Cohort[] = [];
   private readonly status: Uint8Array;
-  private readonly savedStatus = new Map<number, Uint8Array>();
   private readonly balanceMicros: Float64Array;
   /** NaN before the first bill, unless today's bill is known. */
   private readonly usualBill: Float64Array;
@@ -172,29 +173,24 @@ export class Subscribers {
     for (const span of this.activeSpans)
       this.planner.planSpan(span, tariff, (i, { tokens }, plan) => {
         if (this.status[i] !== SUBSCRIBED) return;
-        const billFor = (requests: number): number =>
-          billTotal(tariff, this.planner.prepaidOf(span, i), Math.round(requests * tokens)).micros;
+        const prepaidTokens = this.planner.prepaidOf(span, i);
         const { lifeline, others } = plan;
         const usual = today?.[forecasts.length] ?? plan;
         // Another lifeline moves some of the same requests into the bill, or out of it.
-        const sameUseMicros = billFor(Math.max(0, usual.others + (usual.lifeline - lifeline)));
-        const billMicros = billFor(others);
-        const unpaidMicros = billMicros - this.paymentOf(i, span.spendsPpm, billMicros);
-        const hasLowIncome = this.planner.hasLowIncome(span, i);
-        forecasts.push({ lifeline, others, billMicros, sameUseMicros, unpaidMicros, hasLowIncome });
+        const sameUseTokens = Math.round(Math.max(0, usual.others + (usual.lifeline - lifeline)) * tokens);
+        const billMicros = billTotal(tariff, prepaidTokens, Math.round(others * tokens)).micros;
+        forecasts.push({
+          lifeline,
+          others,
+          billMicros,
+          sameUseMicros: billTotal(tariff, prepaidTokens, sameUseTokens).micros,
+          sameUseTokens,
+          prepaidTokens,
+          unpaidMicros: billMicros - this.paymentOf(i, span.spendsPpm, billMicros),
+          hasLowIncome: this.planner.hasLowIncome(span, i),
+        });
       });
     return forecasts;
-  }
-
-  /** Records which people subscribe in this month, for `restoreMonth`. */
-  saveMonth(): void {
-    this.savedStatus.set(this.context.month, this.status.slice());
-  }
-
-  /** Takes the subscribers that `original` saved in this context's month. Month 0 needs no saving. */
-  restoreMonth(original: Subscribers): void {
-    if (this.context.month === 0) this.status.fill(SUBSCRIBED);
-    else this.status.set(original.savedStatus.get(this.context.month)!);
   }
 
   listMembers(): Member[] {
@@ -204,6 +200,8 @@ export class Subscribers {
         key: this.people.keys[i],
         group: span.group.name,
         cohort: this.people.cohort[i],
+        useHalf: this.people.useHalf[i],
+        incomeHalf: this.people.incomeHalf[i],
       })),
     );
   }

@@ -1,19 +1,14 @@
-/**
- * Which tariff each cluster chose, and what every tariff would charge its members compared with today's. The bills are
- * forecasts for the members and demand of the month in which the tariff was priced or decided. Today's tariff is
- * applied to the same month, so neither growth nor departures count as an effect of a tariff.
- */
+/** Which tariff each cluster chose, and what every tariff would charge today's members (todays-use.ts). */
 import { minorUnitOf } from '../../core/economy/billing/currencies.ts';
-import { withFreshExtensions } from '../extensions/registry.ts';
-import { compareBills, type BillComparison, type TariffForecast } from './bill-comparison.ts';
-import { Cluster } from './cluster.ts';
-import { MICROS, RunContext } from './context.ts';
-import type { EqualRevenueRecord } from './equal-revenue.ts';
+import { compareBills, type BillComparison } from './bill-comparison.ts';
+import type { Cluster } from './cluster.ts';
+import { MICROS, type RunContext } from './context.ts';
+import { findEqualRevenue, type EqualRevenueRecord } from './equal-revenue.ts';
 import type { VoteRecord } from './records.ts';
 import { isAdoption } from './tariff-name.ts';
 import type { BrokenLimit, NamedTariff } from './tariff-schedule.ts';
+import { todaysEconomyOf } from './todays-use.ts';
 import type { DecidedProposal } from './voting-body.ts';
-import { todaysPricesOf } from '../scenario/aggregate/todays-prices.ts';
 
 /** A tariff's prices, in units of the currency. */
 export interface TariffPrices {
@@ -26,7 +21,7 @@ export interface TariffPrices {
 }
 
 export interface ComparedTariff extends TariffPrices, BillComparison {
-  /** The month whose members and demand are compared, from 1. */
+  /** The month whose members and use count as today's, from 1. */
   readonly month: number;
   /** The search that set one of its prices. */
   readonly equalRevenue: EqualRevenueRecord | null;
@@ -52,22 +47,10 @@ export interface TariffChoice {
   readonly votes: readonly TariffVote[];
 }
 
-/** Saves the members of each cluster that has just priced a tariff or voted on one, for `listTariffChoices`. */
-export function saveMembersAtDecisions(
-  { month }: RunContext,
-  clusters: readonly Cluster[],
-  decided: readonly DecidedProposal[],
-): void {
-  for (const cluster of clusters)
-    if (
-      listTariffVotes(cluster, decided).length > 0 ||
-      cluster.equalRevenue.records.at(-1)?.month === month + 1
-    )
-      cluster.subscribers.saveMonth();
-}
-
-function listTariffVotes({ name }: Cluster, decided: readonly DecidedProposal[]): DecidedProposal[] {
-  return decided.filter(({ record, tariff }) => record.body === name && tariff !== null);
+/** A tariff with the prices that are compared, and the search that set one of them. */
+interface PricedTariff {
+  readonly terms: NamedTariff;
+  readonly record: EqualRevenueRecord | null;
 }
 
 /** Returns an entry for each cluster that has a tariff besides today's. */
@@ -76,47 +59,30 @@ export function listTariffChoices(
   clusters: readonly Cluster[],
   decided: readonly DecidedProposal[],
 ): TariffChoice[] {
-  // Copies of the clusters keep the forecasts out of the state and the warnings of the run's behaviours.
-  let atStart: RunContext | undefined;
-  const copyOf = (i: number, prepaidTokens: number): Cluster => {
-    atStart ??= new RunContext(withFreshExtensions(scenario));
-    atStart.month = 0;
-    return new Cluster(atStart, {
-      ...scenario.clusters[i],
-      economy: { ...clusters[i].economy, prepaidTokens },
-    });
-  };
-  return clusters.flatMap((cluster, i) => {
+  return clusters.flatMap((cluster) => {
     const { economy } = cluster;
-    const own = listTariffVotes(cluster, decided);
+    const own = decided.filter(({ record, tariff }) => record.body === cluster.name && tariff !== null);
     const [first] = economy.tariffs;
-    const { prepaidTokens, ...pinned } = todaysPricesOf(scenario, cluster.name);
-    const today = { ...first, ...pinned };
-    const hasSamePrepaid = prepaidTokens === economy.prepaidTokens;
-    const startsToday = hasSamePrepaid && JSON.stringify(pricesOf(today)) === JSON.stringify(pricesOf(first));
+    const todays = todaysEconomyOf(scenario, cluster.name, economy);
+    const [today] = todays.tariffs;
+    const startsToday =
+      todays.prepaidTokens === economy.prepaidTokens &&
+      JSON.stringify(pricesOf(today)) === JSON.stringify(pricesOf(first));
     if (startsToday && own.length === 0 && economy.tariffs.length === 1) return [];
     const opening = startsToday ? first.name : 'opening';
     const rename = (name: string): string => (name === first.name ? opening : name);
-    const copy = copyOf(i, economy.prepaidTokens);
-    const others = [...(startsToday ? [] : [{ ...first, name: opening }]), ...listOthers(cluster, copy, own)];
-    const todaysCopy = hasSamePrepaid ? copy : copyOf(i, prepaidTokens);
-    const searches = [...cluster.equalRevenue.records, ...copy.equalRevenue.records];
-    const terms = others.map((tariff) => {
-      const prices = pricesOf(tariff);
-      const equalRevenue = findSearch(searches, prices);
-      const vote = own.findLast((one) => one.tariff!.name === tariff.name);
-      const brokenLimit = cluster.tariffs.refused.get(tariff.name) ?? null;
-      return { ...prices, month: equalRevenue?.month ?? vote?.record.month ?? 1, equalRevenue, brokenLimit };
-    });
-    const forecasts = others.map((tariff, at): TariffForecast => {
-      atStart!.month = terms[at].month - 1;
-      for (const { subscribers } of [copy, todaysCopy]) subscribers.restoreMonth(cluster.subscribers);
-      const before = todaysCopy.subscribers.forecastMembers(today);
-      const after = copy.subscribers.forecastMembers(tariff, before);
-      return { tariff, members: copy.subscribers.listMembers(), before, after };
-    });
-    const comparisons = compareBills(today, forecasts, minorUnitOf(economy.currency));
-    const { history } = cluster.tariffs;
+    const others = [
+      ...(startsToday ? [] : [{ terms: { ...first, name: opening }, record: null }]),
+      ...listOthers(cluster, own),
+    ];
+    const { todaysUse } = cluster;
+    const comparisons = compareBills(
+      todaysUse,
+      today,
+      others.map(({ terms }) => terms),
+      minorUnitOf(economy.currency),
+    );
+    const { history, refused } = cluster.tariffs;
     const { tariff: latest, month } = history.at(-1)!;
     const vote = own.findLastIndex(
       ({ record, tariff }) => isAdoption(record) && tariff!.name === latest.name,
@@ -126,7 +92,13 @@ export function listTariffChoices(
       cluster: cluster.name,
       today: pricesOf(today),
       opening,
-      tariffs: terms.map((one, at) => ({ ...one, ...comparisons[at] })),
+      tariffs: others.map(({ terms, record }, at) => ({
+        ...pricesOf(terms),
+        month: todaysUse.month,
+        equalRevenue: record,
+        brokenLimit: refused.get(terms.name) ?? null,
+        ...comparisons[at],
+      })),
       adopted: startsToday && history.length === 1 ? null : adopted,
       votes: own.map(({ record, tariff, members }) => ({
         ...record,
@@ -137,13 +109,18 @@ export function listTariffChoices(
   });
 }
 
-/** Lists a cluster's later tariffs with the prices that the run used. `copy` finds those that the run never needed. */
-function listOthers(cluster: Cluster, copy: Cluster, decided: readonly DecidedProposal[]): NamedTariff[] {
+/** Lists a cluster's later tariffs with the prices that the run used. The others are priced against the first tariff. */
+function listOthers(cluster: Cluster, decided: readonly DecidedProposal[]): PricedTariff[] {
   const adopted = cluster.tariffs.history.slice(1).map(({ tariff }) => tariff);
-  const used = [...decided.map(({ tariff }) => tariff!), ...adopted];
-  const named = cluster.economy.tariffs
-    .slice(1)
-    .map((tariff) => used.findLast(({ name }) => name === tariff.name) ?? copy.equalRevenue.price(tariff));
+  const used = [...decided.map(({ tariff }) => tariff!), ...adopted].map((terms) => ({
+    terms,
+    record: findSearch(cluster.equalRevenue.records, pricesOf(terms)),
+  }));
+  const named = cluster.economy.tariffs.slice(1).map((terms): PricedTariff => {
+    const known = used.findLast((one) => one.terms.name === terms.name);
+    if (known !== undefined || terms.equalRevenue === undefined) return known ?? { terms, record: null };
+    return findEqualRevenue(cluster, terms, terms.equalRevenue, 0);
+  });
   const last = used.at(-1);
   return last === undefined || named.includes(last) ? named : [...named, last];
 }

@@ -55,6 +55,11 @@ export class TariffSchedule {
     return this.terms[this.adopted.findLastIndex(({ fromWallUs }) => fromWallUs <= us)];
   }
 
+  /** Returns the tariff in force in a month, counted from 0. */
+  inMonth(month: number): NamedTariff {
+    return this.at(month * this.monthUs);
+  }
+
   /** The last adopted tariff, which may not be in force yet. */
   get latest(): NamedTariff {
     return this.at(Infinity);
@@ -76,6 +81,12 @@ export class TariffSchedule {
     return this.assembly === undefined && this.refused.get(name) === 'rise'
       ? '; keep its prices within the limit, or let the members vote with "governance.assembly.limitsRises: false"'
       : '';
+  }
+
+  /** Starts a tariff in a month after the latest one's start, without a decision and whatever the protocol's limits. */
+  impose(terms: NamedTariff, month: number): void {
+    this.adopted.push(this.inForce(terms, month, 0));
+    this.terms.push(terms);
   }
 
   /** Adopts a tariff from the start of a month, if it is within the protocol's limits. Otherwise returns the reason. */

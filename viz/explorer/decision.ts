@@ -51,7 +51,7 @@ function describeWinner(winner: Winner, all: number): string {
   const share = describeShare(winner, all);
   if (winner.isToday) return `${capitalize(winner.label)} stays ${share}.`;
   const changed = choices.filter(({ adopted }) => adopted !== null);
-  const [members, less, more] = (['members', 'payLess', 'payMore'] as const).map((field) =>
+  const [members, less, more] = (['members', 'payLessAtSameUse', 'payMoreAtSameUse'] as const).map((field) =>
     formatFigure(
       Math.round(
         sum(changed, (one) => sum(findFeatured(one).cohorts, (cohort) => cohort[field])) / winner.runs.length,
@@ -62,7 +62,7 @@ function describeWinner(winner: Winner, all: number): string {
   const change = changed.every((one) => findDecidingVote(one) !== undefined)
     ? `${capitalize(share)}, the ${votersOf(changed)} replace ${today} with ${winner.label}.`
     : `${capitalize(share)}, ${winner.label} replaces ${today} without a vote.`;
-  return `${change} On average, ${less} of ${members} members then pay less than today, and ${more} pay more.`;
+  return `${change} At today's use, an average of ${less} of ${members} members then pay less than today, and ${more} pay more.`;
 }
 
 /** Describes the first run in which a tariff missed equal revenue. */

@@ -1,4 +1,4 @@
-/** Says what a comparison of bills rests on: its month, the assumed change in use, budgets, and equal revenue. */
+/** The second result of a comparison of bills, which rests on the assumed response and budgets, and missed revenue. */
 import { sum } from 'd3-array';
 import type { BillRecord } from '../../sim/aggregate/bill-comparison.ts';
 import type { EqualRevenueRecord } from '../../sim/aggregate/equal-revenue.ts';
@@ -13,8 +13,6 @@ const MAX_MISSES = 3;
 /** A smaller unpaid share of the bills is not mentioned. */
 const NOTABLE_UNPAID = 0.01;
 
-type WriteCount = (count: number, members: number) => string;
-
 export function totalOf(
   tariffs: readonly ComparedTariff[],
   field: Exclude<keyof BillRecord, 'group'>,
@@ -22,60 +20,56 @@ export function totalOf(
   return sum(tariffs, ({ cohorts }) => sum(cohorts, (one) => one[field]));
 }
 
-export function describeMonth(tariffs: readonly ComparedTariff[]): string {
-  const [month, ...others] = new Set(tariffs.map((one) => one.month));
-  const when = others.length === 0 ? `month ${month}` : 'the month of each decision';
-  return `These figures are for the members and demand of ${when}`;
-}
-
+/** Gives the result with the assumed response to the prices, and any notable unpaid amount. */
 export function describeBasis(tariffs: readonly ComparedTariff[], currency: string): string {
-  return [describeUse(tariffs, currency), ...describeUnpaid(tariffs, currency)].join(' ');
+  return [describeResponse(tariffs, currency), ...describeUnpaid(tariffs, currency)].join(' ');
 }
 
-/** Says how much of the bills is assumed to go unpaid, if that is notable. */
-export function describeUnpaid(tariffs: readonly ComparedTariff[], currency: string): string[] {
+export function hasNotableUnpaid(tariffs: readonly ComparedTariff[]): boolean {
+  return totalOf(tariffs, 'unpaid') / totalOf(tariffs, 'billsAfter') >= NOTABLE_UNPAID;
+}
+
+function describeUnpaid(tariffs: readonly ComparedTariff[], currency: string): string[] {
+  if (!hasNotableUnpaid(tariffs)) return [];
   const unpaid = totalOf(tariffs, 'unpaid');
-  const share = unpaid / totalOf(tariffs, 'billsAfter');
-  if (!(share >= NOTABLE_UNPAID)) return [];
+  const percent = Math.round((100 * unpaid) / totalOf(tariffs, 'billsAfter'));
   return [
-    `Of the new bills, ${formatCents(unpaid)}\u00a0${currency} a month (${Math.round(100 * share)}\u00a0%) is assumed to go unpaid, by members who cannot or do not pay in full.`,
+    `Of the new bills, ${formatCents(unpaid)}\u00a0${currency} a month (${percent}\u00a0%) is assumed to go unpaid, by members who cannot or do not pay in full.`,
   ];
 }
 
-/** Warns of members whose income gives a budget below today's bill. */
-export function describeLowIncomes(
-  tariffs: readonly ComparedTariff[],
-  writeCount: WriteCount = (count) => formatFigure(count),
-): string[] {
+/** Describes the members whose income gives a budget below today's bill. */
+export function describeLowBudgets(count: string): string {
+  return `For ${count} of the members, today's bill already exceeds the budget assumed from their income, so they are assumed to cut their use or run up debt instead of paying more.`;
+}
+
+/** Asks the reader to check the incomes that give a budget below today's bill. */
+export function describeLowIncomes(tariffs: readonly ComparedTariff[]): string[] {
   const count = totalOf(tariffs, 'lowIncomes');
   if (count === 0) return [];
   return [
-    `For ${writeCount(count, totalOf(tariffs, 'members'))} of the members, today's bill already exceeds the budget assumed from their income, so they cut their use or run up debt instead of paying more. Check these incomes in the table, where an empty cell means unknown.`,
+    `${describeLowBudgets(formatFigure(count))} Check these incomes in the table, where an empty cell means unknown.`,
   ];
 }
 
-/** States the month and the assumed change in use, and then the result without that change. */
-export function describeUse(
-  tariffs: readonly ComparedTariff[],
-  currency: string,
-  writeCount: WriteCount = (count) => formatFigure(count),
-): string {
-  const total = (field: Exclude<keyof BillRecord, 'group'>): number => totalOf(tariffs, field);
-  if (total('responding') === 0) return `${describeMonth(tariffs)}, at unchanged use.`;
-  const more = total('payMoreAtSameUse');
-  const who = more === 0 ? 'nobody' : writeCount(more, total('members'));
-  const bills = formatFigure(Math.round(total('billsAtSameUse')));
+function describeResponse(tariffs: readonly ComparedTariff[], currency: string): string {
+  if (totalOf(tariffs, 'responding') === 0) return 'No member is assumed to change their use.';
+  const more = totalOf(tariffs, 'payMore');
+  const bills = formatFigure(Math.round(totalOf(tariffs, 'billsAfter')));
   return (
-    `${describeMonth(tariffs)}, and assume that ${describeResponse(total('requestsBefore'), total('requestsAfter'))}. ` +
-    `At unchanged use, ${who} would pay more, and the bills would add up to ${bills}\u00a0${currency} a month.`
+    `With the assumed response to prices, requests ${describeRequests(tariffs)}, ` +
+    `${more === 0 ? 'nobody' : formatFigure(more)} would pay more, and the bills would add up to ${bills}\u00a0${currency} a month.`
   );
 }
 
-function describeResponse(before: number, after: number): string {
-  if (before === 0) return 'members start to send requests';
+/** Returns the assumed change in requests, e.g. `fall by 12 %`. */
+export function describeRequests(tariffs: readonly ComparedTariff[]): string {
+  const before = totalOf(tariffs, 'requestsBefore');
+  const after = totalOf(tariffs, 'requestsAfter');
+  if (before === 0) return 'rise from none';
   const percent = Math.round(100 * Math.abs(after / before - 1));
-  if (percent === 0) return 'requests change by less than 1\u00a0%';
-  return `requests ${after < before ? 'fall' : 'rise'} by ${formatFigure(percent)}\u00a0%`;
+  if (percent === 0) return 'change by less than 1\u00a0%';
+  return `${after < before ? 'fall' : 'rise'} by ${formatFigure(percent)}\u00a0%`;
 }
 
 /** Names the tariff whose revenue a search tried to match. */

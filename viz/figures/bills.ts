@@ -5,6 +5,7 @@ import type { ComparedTariff, TariffChoice, TariffPrices } from '../../sim/aggre
 import { formatFigure } from '../../formats/quantity-text.ts';
 
 export type Split = 'use' | 'group' | 'income';
+export type Grain = 'fifths' | 'halves';
 
 /** Some cohorts of a cluster, as indexes into the `cohorts` of any of its tariffs. */
 export interface Part {
@@ -14,7 +15,7 @@ export interface Part {
   readonly isMerged?: boolean;
 }
 
-/** The mean monthly bill of some members, today and under another tariff. */
+/** The mean monthly bill of some members at today's use, under today's tariff and under another. */
 export interface MeanBills {
   readonly label: string;
   readonly members: number;
@@ -23,10 +24,24 @@ export interface MeanBills {
   readonly isMerged: boolean;
 }
 
+interface Payers {
+  readonly members: number;
+  readonly more: number;
+  readonly less: number | null;
+}
+
 const FIFTHS = {
   use: ['lightest users', 'light users', 'average users', 'heavy users', 'heaviest users'],
   income: ['poorest fifth', 'lower middle', 'middle fifth', 'upper middle', 'richest fifth'],
 };
+const HALVES = {
+  use: ['lighter users', 'heavier users'],
+  income: ['poorer half', 'richer half'],
+};
+const RANK_FIELDS = {
+  fifths: { use: 'useQuintile', income: 'quintile' },
+  halves: { use: 'useHalf', income: 'incomeHalf' },
+} as const;
 const UNKNOWN_INCOME = 'income unknown';
 
 const CENTS = { minimumFractionDigits: 2, maximumFractionDigits: 2 };
@@ -57,19 +72,30 @@ export function countMembers(cohorts: readonly BillRecord[]): number {
   return sum(cohorts, ({ members }) => members);
 }
 
-/** Divides cohorts by fifth of use, by group or by fifth of income. Returns no part if there would be only one. */
-export function splitCohorts(cohorts: readonly BillRecord[], split: Split): Part[] {
+/** Counts the members who pay less, more and the same at today's use. A saved run may have counted only one side. */
+export function countPayers(cohorts: readonly BillRecord[]): Payers {
+  const isCounted = cohorts.every(({ payLessAtSameUse }) => payLessAtSameUse !== null);
+  return {
+    members: countMembers(cohorts),
+    more: sum(cohorts, ({ payMoreAtSameUse }) => payMoreAtSameUse),
+    less: isCounted ? sum(cohorts, ({ payLessAtSameUse }) => payLessAtSameUse) : null,
+  };
+}
+
+/** Divides cohorts by group, or into fifths or halves by use or income. Returns no part if there would be only one. */
+export function splitCohorts(cohorts: readonly BillRecord[], split: Split, grain: Grain = 'fifths'): Part[] {
   const all = [...cohorts.keys()];
-  // An unknown income is quintile 0, and comes last.
-  const rankOf = (i: number): number => cohorts[i][split === 'use' ? 'useQuintile' : 'quintile'] || Infinity;
-  const parts =
-    split === 'group'
-      ? groups(all, (i) => cohorts[i].group || 'without a group')
-      : groups(
-          all.sort((a, b) => rankOf(a) - rankOf(b) || a - b),
-          (i) => FIFTHS[split][rankOf(i) - 1] ?? UNKNOWN_INCOME,
-        );
+  const parts = split === 'group' ? groups(all, (i) => cohorts[i].group || 'without a group') : rank(split);
   return parts.length < 2 ? [] : parts.map(([label, own]) => ({ label, cohorts: own }));
+
+  function rank(by: 'use' | 'income'): [string, number[]][] {
+    const field = RANK_FIELDS[grain][by];
+    const labels = (grain === 'fifths' ? FIFTHS : HALVES)[by];
+    // An unknown income has rank 0, and comes last.
+    const rankOf = (i: number): number => cohorts[i][field] || Infinity;
+    all.sort((a, b) => rankOf(a) - rankOf(b) || a - b);
+    return groups(all, (i) => labels[rankOf(i) - 1] ?? UNKNOWN_INCOME);
+  }
 }
 
 export function everyoneOf(cohorts: readonly BillRecord[]): Part {
@@ -79,7 +105,7 @@ export function everyoneOf(cohorts: readonly BillRecord[]): Part {
 function sumPart(
   cohorts: readonly BillRecord[],
   part: Part,
-  field: 'members' | 'billsBefore' | 'billsAfter' | 'payMore' | 'payLess',
+  field: 'members' | 'billsBefore' | 'billsAtSameUse',
 ): number {
   return sum(part.cohorts, (i) => cohorts[i][field]);
 }
@@ -90,7 +116,7 @@ export function meanBillsOf(cohorts: readonly BillRecord[], part: Part): MeanBil
     label: part.label,
     members,
     before: sumPart(cohorts, part, 'billsBefore') / members,
-    after: sumPart(cohorts, part, 'billsAfter') / members,
+    after: sumPart(cohorts, part, 'billsAtSameUse') / members,
     isMerged: part.isMerged === true,
   };
 }
@@ -100,7 +126,7 @@ export function roundToCents({ before, after, ...rest }: MeanBills): MeanBills {
   return { ...rest, before: Math.round(100 * before) / 100, after: Math.round(100 * after) / 100 };
 }
 
-/** Leaves out the parts that have no members in the tariff's month. */
+/** Leaves out the parts that have no members. */
 export function listMeanBills(cohorts: readonly BillRecord[], parts: readonly Part[]): MeanBills[] {
   return parts.map((part) => roundToCents(meanBillsOf(cohorts, part))).filter(({ members }) => members > 0);
 }
@@ -150,7 +176,7 @@ export function describePrices({ fixed, lifeline, blocks }: TariffPrices, curren
 export const BILLS_HEADER = ['', 'members', 'today', 'new bill', 'change', 'pay more', 'pay less'];
 
 export function explainBills(currency: string): string {
-  return `Mean bills in ${currency} a month, forecast for the month in which each tariff was priced or decided. Today's tariff is applied to the same members and demand.`;
+  return `Mean bills in ${currency} a month, for today's members at today's use.`;
 }
 
 /** Returns the rows under `BILLS_HEADER`. */
@@ -160,14 +186,15 @@ export function listBillRows({ cohorts }: ComparedTariff, splits: readonly Split
     .filter((part) => sumPart(cohorts, part, 'members') > 0)
     .map((part) => {
       const { label, members, before, after } = roundToCents(meanBillsOf(cohorts, part));
+      const { more, less } = countPayers(part.cohorts.map((i) => cohorts[i]));
       return [
         label,
         formatFigure(members),
         formatCents(before),
         formatCents(after),
         formatChange(after - before),
-        formatFigure(sumPart(cohorts, part, 'payMore')),
-        formatFigure(sumPart(cohorts, part, 'payLess')),
+        formatFigure(more),
+        less === null ? 'unknown' : formatFigure(less),
       ];
     });
 }

@@ -1,17 +1,25 @@
 /** Selects the tariffs and splits whose amounts the board's page can show together. */
-import { sum } from 'd3-array';
+import { ascending, greatest, sum } from 'd3-array';
 import type { Exposure } from '../../sim/aggregate/bill-comparison.ts';
 import type { Population } from '../../sim/aggregate/bill-dependents.ts';
 import type { ComparedTariff, TariffChoice } from '../../sim/aggregate/tariff-choices.ts';
-import { orderTariffs, splitCohorts, type Part, type Split } from './bills.ts';
+import { countMembers, splitCohorts, type Grain, type Part, type Split } from './bills.ts';
 import { isFew, mergeSmallParts, MIN_MEMBERS, resistsSubtraction } from './disclosure.ts';
 
+/** In a smaller cluster, most fifths would have to be merged, so halves are tried first. */
+const LEAST_FOR_FIFTHS = 10 * MIN_MEMBERS;
+
 export interface Selection {
-  /** The tariffs whose bills are shown, and those whose change in use and total at unchanged use are shown too. */
+  /** The tariffs whose bills at today's use are shown, and those whose sums after the response are shown too. */
   readonly safe: readonly ComparedTariff[];
-  readonly safeAtSameUse: readonly ComparedTariff[];
-  /** The members on whom the shown bills depend. The first entry has all members. */
+  readonly safeWithResponse: readonly ComparedTariff[];
+  /** The members on whom the bills at today's use depend. The first entry has all members. */
   readonly populations: readonly Population[];
+}
+
+interface SplitSelection {
+  readonly splits: readonly { readonly split: Split; readonly parts: readonly Part[] }[];
+  readonly withheld: readonly Split[];
 }
 
 function areSafe(populations: readonly Population[]): boolean {
@@ -21,8 +29,8 @@ function areSafe(populations: readonly Population[]): boolean {
 function populationsOf({ cohorts, exposure }: ComparedTariff): Population[] {
   return [
     cohorts.map(({ members }) => members),
-    cohorts.map(({ payMore, payLess }) => payMore + payLess),
-    ...exposure.bills,
+    cohorts.map(({ payMoreAtSameUse, payLessAtSameUse }) => payMoreAtSameUse + payLessAtSameUse!),
+    ...exposure.atSameUse,
   ];
 }
 
@@ -31,57 +39,67 @@ export function isSafeAlone(tariff: ComparedTariff): boolean {
   return areSafe(populationsOf(tariff));
 }
 
-/** Adds one tariff after another, unless its sums reveal a small group, alone or together with the earlier ones. */
-export function selectTariffs(choice: TariffChoice): Selection {
-  const { tariffs } = choice;
+/**
+ * Adds one tariff after another, unless its sums reveal a small group, alone or together with the earlier ones. It takes
+ * them by name, so that neither their order in the scenario nor the vote decides which one is withheld.
+ */
+export function selectTariffs({ tariffs }: TariffChoice): Selection {
   const jointly = (one: ComparedTariff, other: ComparedTariff): Exposure => {
     const [earlier, later] = [one, other].map((tariff) => tariffs.indexOf(tariff)).sort((a, b) => a - b);
     return tariffs[later].jointExposures[earlier];
   };
   const safe: ComparedTariff[] = [];
   const populations: Population[] = [];
-  for (const tariff of orderTariffs(choice)) {
-    const added = [...populationsOf(tariff), ...safe.flatMap((other) => jointly(tariff, other).bills)];
-    if (sum(added[0]) === 0 || !areSafe(added)) continue;
+  for (const tariff of tariffs.toSorted((a, b) => ascending(a.name, b.name))) {
+    const added = [...populationsOf(tariff), ...safe.flatMap((other) => jointly(tariff, other).atSameUse)];
+    if (!areSafe(added)) continue;
     safe.push(tariff);
     populations.push(...added);
   }
-  const safeAtSameUse = safe.filter((tariff) =>
+  const safeWithResponse = safe.filter((tariff) =>
     areSafe([
       tariff.cohorts.map(({ responding }) => responding),
-      ...tariff.exposure.atSameUse,
-      ...safe.flatMap((other) => (other === tariff ? [] : jointly(tariff, other).atSameUse)),
+      tariff.cohorts.map(({ payMore, payLess }) => payMore + payLess),
+      ...tariff.exposure.bills,
+      ...safe.flatMap((other) => (other === tariff ? [] : jointly(tariff, other).bills)),
     ]),
   );
-  return { safe, safeAtSameUse, populations };
+  return { safe, safeWithResponse, populations };
 }
 
-/** Adds one split after another, unless its totals reveal a small group together with the earlier ones. */
-export function selectSplits(
+/** Prefers fifths or halves by the cluster's size, unless the other preference lets the page show more splits. */
+export function selectSplits(candidates: readonly Split[], selection: Selection): SplitSelection {
+  if (selection.safe.length === 0) return { splits: [], withheld: [] };
+  const isSmall = countMembers(selection.safe[0].cohorts) < LEAST_FOR_FIFTHS;
+  const grains: Grain[] = isSmall ? ['halves', 'fifths'] : ['fifths', 'halves'];
+  const options = [grains, grains.toReversed()].map((order) => addSplits(candidates, order, selection));
+  return greatest(options, ({ splits }) => splits.length)!;
+}
+
+/** Adds one split after another, in the first grain whose totals reveal no small group together with the earlier ones. */
+function addSplits(
   candidates: readonly Split[],
-  { safe, populations }: Selection,
-): { splits: { split: Split; parts: Part[] }[]; notes: string[] } {
-  const splits: { split: Split; parts: Part[] }[] = [];
-  const notes: string[] = [];
-  if (safe.length === 0) return { splits, notes };
+  grains: readonly Grain[],
+  { safe: [{ cohorts }], populations }: Selection,
+): SplitSelection {
+  const splits: SplitSelection['splits'][number][] = [];
+  const withheld: Split[] = [];
   for (const split of candidates) {
-    const all = splitCohorts(safe[0].cohorts, split);
-    if (all.length === 0) continue;
-    const parts = mergeSmallParts(all, populations, split !== 'group');
-    const together = [...splits.flatMap((one) => one.parts), ...parts];
+    if (splitCohorts(cohorts, split).length === 0) continue;
+    const shown = splits.flatMap((one) => one.parts);
     // Parts of one split do not overlap, so merging alone makes the first split safe.
-    const isSafe = splits.length === 0 || populations.every((one) => resistsSubtraction(together, one));
-    if (parts.length < 2 || !isSafe) {
-      notes.push(
-        `Bills by ${split} are withheld, because they could reveal those of fewer than ${MIN_MEMBERS} members.`,
-      );
-      continue;
-    }
-    splits.push({ split, parts });
-    if (split === 'group' && parts.some(({ isMerged }) => isMerged))
-      notes.push(
-        'Groups that cannot be shown alone are combined as “other groups”. A few members can decide that mean, so it does not describe any one of these groups.',
-      );
+    const isSafe = (parts: readonly Part[]): boolean =>
+      shown.length === 0 || populations.every((one) => resistsSubtraction([...shown, ...parts], one));
+    const parts = grains
+      .map((grain) => mergeSmallParts(splitCohorts(cohorts, split, grain), populations, split !== 'group'))
+      .find((merged) => isInformative(split, merged) && isSafe(merged));
+    if (parts === undefined) withheld.push(split);
+    else splits.push({ split, parts });
   }
-  return { splits, notes };
+  return { splits, withheld };
+}
+
+/** Merged groups lose their names, so at least one group must stand alone. */
+function isInformative(split: Split, parts: readonly Part[]): boolean {
+  return parts.length > 1 && (split !== 'group' || parts.some(({ isMerged }) => isMerged !== true));
 }

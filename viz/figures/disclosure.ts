@@ -110,3 +110,10 @@ export function maskCounts(counts: readonly number[]): string[] {
     return isFew(count) ? `fewer than ${MIN_MEMBERS}` : formatNumber(count);
   });
 }
+
+/** Writes a number of members so that neither it nor the rest of the members can be read as one to four. */
+export function maskCount(count: number, members: number): string {
+  if (isFew(count)) return `fewer than ${MIN_MEMBERS}`;
+  const [masked] = maskCounts([count, members - count]);
+  return masked === 'the others' ? `all but fewer than ${MIN_MEMBERS}` : masked;
+}

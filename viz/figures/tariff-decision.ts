@@ -8,6 +8,7 @@ import { hasUseSplit } from './aggregate-charts.ts';
 import { describeBasis, describeLowIncomes, describeMisses } from './bill-basis.ts';
 import {
   countMembers,
+  countPayers,
   describePrices,
   describeSplit,
   describeTotal,
@@ -72,7 +73,7 @@ function describeVote({ tariff, rival, outcome, yes, no, note }: TariffVote, has
 }
 
 /** Says why a cluster without a vote has no new tariff. */
-function describeRefusals({ tariffs }: TariffChoice): string {
+export function describeRefusals({ tariffs }: TariffChoice): string {
   const refused = tariffs.filter(({ brokenLimit }) => brokenLimit !== null);
   if (refused.length === 0) return 'no other was adopted';
   const limit = refused.every(({ brokenLimit }) => brokenLimit === 'rise')
@@ -83,29 +84,28 @@ function describeRefusals({ tariffs }: TariffChoice): string {
 }
 
 /** Says what one cluster decided. */
-export function describeOutcome(choice: TariffChoice, lastMonth: number, hasTally = true): string {
+function describeOutcome(choice: TariffChoice, lastMonth: number): string {
   const { cluster, adopted, votes } = choice;
   const vote = findDecidingVote(choice);
   const voters = `The ${votersOf([choice])} of ${cluster}`;
   if (adopted === null) {
     if (vote === undefined) return `In ${cluster}, ${TODAY} stays: ${describeRefusals(choice)}.`;
     const subject = vote.outcome === 'rejected' ? `${voters} kept ${TODAY}` : `In ${cluster}, ${TODAY} stays`;
-    return `${subject}: ${describeVote(vote, hasTally)}.`;
+    return `${subject}: ${describeVote(vote, true)}.`;
   }
   const name = quoteTariff(adopted.name);
   const start = `month ${adopted.month}${adopted.month > lastMonth ? ', after the run' : ''}`;
   if (vote === undefined) return `In ${cluster}, the tariff ${name} applies from ${start}, without a vote.`;
-  const tally = hasTally ? `, ${describeTally(vote.yes, vote.no)}` : '';
   const earlier = votes.slice(0, adopted.vote!).findLast(isAdoption);
   const rival = quoteTariff(vote.rival ?? earlier?.tariff ?? choice.opening);
-  return `${voters} chose the tariff ${name} over ${rival}${tally}. It applies from ${start}.`;
+  return `${voters} chose the tariff ${name} over ${rival}, ${describeTally(vote.yes, vote.no)}. It applies from ${start}.`;
 }
 
 /** Describes a cluster's other votes on tariffs. */
-export function describeOtherVotes(choice: TariffChoice, hasTally = true): string[] {
+function describeOtherVotes(choice: TariffChoice): string[] {
   const others = choice.votes.filter((one) => one !== findDecidingVote(choice));
   if (others.length <= MAX_OTHER_VOTES)
-    return others.map((one) => `In month ${one.month}, ${describeVote(one, hasTally)}.`);
+    return others.map((one) => `In month ${one.month}, ${describeVote(one, true)}.`);
   const passed = sum(others, ({ outcome }) => Number(outcome === 'passed'));
   return [`Of the ${others.length} other proposed tariffs, ${passed} passed.`];
 }
@@ -125,39 +125,40 @@ function describeSupport(choice: TariffChoice): string[] {
   ];
 }
 
-/** Counts the members who pay more, less or the same. A tariff that is not in force gets the conditional. */
+/** Counts who pays more, less or the same at today's use. A tariff that is not in force gets the conditional. */
 function describePayers(cohorts: readonly BillRecord[], under: string, isAdopted: boolean): string {
-  const [members, more, less] = (['members', 'payMore', 'payLess'] as const).map((field) =>
-    sum(cohorts, (one) => one[field]),
-  );
+  const { members, more, less } = countPayers(cohorts);
   const pay = (count: number): string => (!isAdopted ? 'would pay' : count === 1 ? 'pays' : 'pay');
+  const start = `Under ${under}, at today's use,`;
+  if (less === null)
+    return `${start} ${formatFigure(more)} of ${counted(members, 'member')} ${pay(more)} more than today.`;
   const same = members - more - less;
   const rest = same === 0 ? '' : ` The other ${formatFigure(same)} ${pay(same)} the same.`;
-  return `Under ${under}, ${formatFigure(less)} of ${counted(members, 'member')} ${pay(less)} less than today, and ${formatFigure(more)} ${pay(more)} more.${rest}`;
+  return `${start} ${formatFigure(less)} of ${counted(members, 'member')} ${pay(less)} less than today, and ${formatFigure(more)} ${pay(more)} more.${rest}`;
 }
 
-function describeBills(run: AggregateResult, cohorts: readonly BillRecord[]): string[] {
+function describeBills(run: AggregateResult, cohorts: readonly BillRecord[], under: string): string[] {
   const splits = listSplits(run).filter((split) => split !== 'income');
-  return [
+  const [first, ...others] = [
     ...splits.flatMap((split) =>
       describeSplit(split, listMeanBills(cohorts, splitCohorts(cohorts, split)), run.currency),
     ),
     describeTotal(meanBillsOf(cohorts, everyoneOf(cohorts)), run.currency),
   ];
+  return [`Under ${under}, at today's use, ${uncapitalize(first)}`, ...others];
 }
 
 /** Says who pays more or less under a tariff, and how the mean bills change. */
 function compareWithToday(run: AggregateResult, choice: TariffChoice, tariff: ComparedTariff): Decision {
   const { name, cohorts } = tariff;
   if (countMembers(cohorts) === 0) return { what: [], why: [] };
-  const [first, ...bills] = describeBills(run, cohorts);
   return {
     what: [
       describePayers(cohorts, quoteTariff(name), name === choice.adopted?.name),
       describeBasis([tariff], run.currency),
       ...describeLowIncomes([tariff]),
     ],
-    why: [`Under ${quoteTariff(name)}, ${uncapitalize(first)}`, ...bills],
+    why: describeBills(run, cohorts, quoteTariff(name)),
   };
 }
 
@@ -209,14 +210,15 @@ function describeSeveralClusters(run: AggregateResult, choices: readonly TariffC
   if (kept !== '') what.push(`${capitalize(TODAY)} stays in ${kept}.`);
   const cohorts = changed.flatMap((one) => findFeatured(one).cohorts);
   if (countMembers(cohorts) === 0) return { what, why };
+  const under = winners.length > 1 ? 'the new tariffs' : 'the new tariff';
   return {
     what: [
       ...what,
-      describePayers(cohorts, winners.length > 1 ? 'the new tariffs' : 'the new tariff', true),
+      describePayers(cohorts, under, true),
       describeBasis(changed.map(findFeatured), run.currency),
       ...describeLowIncomes(changed.map(findFeatured)),
     ],
-    why: [...why, ...describeBills(run, cohorts)],
+    why: [...why, ...describeBills(run, cohorts, under)],
   };
 }
 

@@ -12,7 +12,7 @@ import type { AggregatePair } from '../figures/aggregate-pair.ts';
 import type { AggregateRun } from '../figures/aggregate-charts.ts';
 import { marksOf } from '../figures/marks.ts';
 import { readRows, recordOf } from './csv-rows.ts';
-import { hasCohorts } from '../../migrations/results/runs.ts';
+import { hasCohorts, upgradeTariffChoice } from '../../migrations/results/runs.ts';
 
 function readJson(folder: string, name: string): unknown {
   const path = join(folder, name);
@@ -23,7 +23,7 @@ function readJson(folder: string, name: string): unknown {
   }
 }
 
-function readScenario(folder: string): ResolvedScenario {
+export function readScenario(folder: string): ResolvedScenario {
   return upgradeScenario((readJson(folder, 'scenario.json') as ResolvedFile).scenario);
 }
 
@@ -54,6 +54,7 @@ export async function readAggregateRun(folder: string): Promise<AggregateRun> {
   const run = { events: [], ...summary, ...tables } as AggregateRun;
   return {
     ...run,
+    ...(run.tariffChoices && { tariffChoices: run.tariffChoices.map(upgradeTariffChoice) }),
     kind: 'aggregate',
     about: scenario.about,
     marks: marksOf(run, scenario),

@@ -80,7 +80,7 @@ export function describeMissedRevenues({ variants }: StudyReport, nameOf: NameOf
 
 /** Returns the tariff if a metric is its found price and no run adopts it. */
 export function findLosingTariff({ metrics, variants }: StudyReport, { name }: Metric): string | undefined {
-  const tariff = /(?:^|: )price of (.+), [^,]+$/.exec(name)?.[1];
+  const tariff = /(?:^|: )price of (.+?)(?: with response)?, [^,]+$/.exec(name)?.[1];
   if (tariff === undefined || !metrics.some((one) => one.name === `adopted ${tariff}, %`)) return undefined;
   return tally(metrics, variants, ADOPTED).some(([adopted]) => adopted === tariff) ? undefined : tariff;
 }

@@ -21,6 +21,9 @@ function assertNear(actual: number, expected: number, share: number): void {
   assert.ok(Math.abs(actual - expected) <= share * expected, `${actual} is not near ${expected}`);
 }
 
+const SAME_USE = 'aggregate.use={name: constant-elasticity, elasticity: 0}';
+const NO_BUDGETS = 'economy.people={spends: 100%}';
+
 describe('tariffs at equal revenue', () => {
   const cases = {
     fixed: 'blocks: [{ price: 0.002EUR }]',
@@ -28,14 +31,19 @@ describe('tariffs at equal revenue', () => {
     'block 2': 'fixed: 6EUR, blocks: [{ upTo: 500000, price: 0.003EUR }, { price: 0.003EUR }]',
   };
   for (const [moved, terms] of Object.entries(cases))
-    it(`a tariff with the found price of "${moved}" written out keeps the revenue`, () => {
-      const result = run(`next: { from: 3mo, ${terms}, equalRevenue: ${moved} }`);
+    it(`a tariff with the found price of "${moved}" written out keeps the revenue at the same use`, () => {
+      const result = run(`next: { from: 3mo, ${terms}, equalRevenue: ${moved} }`, '', SAME_USE, NO_BUDGETS);
       const [found, ...others] = result.equalRevenue!;
       assert.deepEqual([found.moved, found.isReached, found.month, others], [moved, true, 3, []]);
       const blocks = found.blockPrices.map((price, i, all) =>
         i < all.length - 1 ? `{ upTo: 500000, price: ${price}EUR }` : `{ price: ${price}EUR }`,
       );
-      const written = run(`next: { from: 3mo, fixed: ${found.fixed}EUR, blocks: [${blocks.join(', ')}] }`);
+      const written = run(
+        `next: { from: 3mo, fixed: ${found.fixed}EUR, blocks: [${blocks.join(', ')}] }`,
+        '',
+        SAME_USE,
+        NO_BUDGETS,
+      );
       assert.deepEqual(result.months, written.months);
       const [before, after] = written.months.slice(2, 4);
       assert.deepEqual([before.tariff, after.tariff], ['first', 'next']);
@@ -45,14 +53,34 @@ describe('tariffs at equal revenue', () => {
       if (moved === 'block 2') assert.equal(found.blockPrices[0], 0.003);
     });
 
-  it('the search uses the demand and the tariff of the month before the start', () => {
+  it('the assumed response changes only the second result', () => {
+    const next = 'next: { from: 3mo, fixed: 5EUR, equalRevenue: blocks }';
+    const { equalRevenue, months, measurements } = run(next);
+    const [{ price, revenue, target, revenueWithResponse, priceWithResponse, text }] = equalRevenue!;
+    // Today's charges for use and the 1 EUR by which each fee falls are spread over today's tokens.
+    const forUse = months[0].charged - 6 * months[0].subscribers;
+    assertNear(price, (0.004 * (forUse + months[0].subscribers)) / forUse, 0.001);
+    assertNear(revenue, target, 0.001);
+    assertNear(revenueWithResponse, months[3].charged, 0.001);
+    assert.ok(revenueWithResponse < 0.995 * target);
+    const dearer = run(`next: { from: 3mo, fixed: 5EUR, blocks: [{ price: ${priceWithResponse}EUR }] }`);
+    assertNear(dearer.months[3].charged, target, 0.001);
+    assert.match(text, /at today's use.* With the assumed response to prices/);
+    const prices = measurements.filter((one) => one.metric.name.startsWith('price of next'));
+    assert.deepEqual(
+      prices.map(({ value }) => Math.round(1_000 * value!)),
+      [price, priceWithResponse!].map((one) => Math.round(1e6 * one)),
+    );
+  });
+
+  it("the search applies the tariff of the month before the start to today's use", () => {
     const { months, equalRevenue } = run(
       'rise: { from: 2mo, fixed: 7EUR }, next: { from: 9mo, fixed: 6EUR, equalRevenue: blocks }',
       '',
       'aggregate.growth=30%',
     );
     assert.equal(equalRevenue![0].reference, 'rise');
-    assertNear(equalRevenue![0].target, months[8].charged, 0.001);
+    assertNear(equalRevenue![0].target, months[0].charged + months[0].subscribers, 0.001);
   });
 
   it("an assembly votes on each rival at the revenue of the tariff in force, whatever the earlier rival's", () => {
@@ -60,13 +88,13 @@ describe('tariffs at equal revenue', () => {
       'cheap: { from: 3mo, fixed: 1EUR }, metered: { from: 3mo, fixed: 5EUR, equalRevenue: blocks }',
       'governance: { assembly: { limitsRises: false } }',
     );
-    const [{ reference, revenue, price }] = equalRevenue!;
+    const [{ reference, revenue, revenueWithResponse, price }] = equalRevenue!;
     assert.equal(reference, 'first');
     assertNear(revenue, months[0].charged, 0.001);
     const bills = assembly!.filter(({ proposal }) => proposal === 'metered').map((one) => one.billsAfter);
     assertNear(
       bills.reduce((sum, one) => sum + one),
-      revenue,
+      revenueWithResponse,
       0.01,
     );
     const metric = measurements.find((one) => one.metric.name.startsWith('price of metered'))!;
@@ -79,17 +107,15 @@ describe('tariffs at equal revenue', () => {
     assert.match(warnings.join('\n'), /No price of the blocks gives next the revenue .* yields at least/);
   });
 
-  it('a run warns if people would use too little at any price, and finds the peak', () => {
-    const withWorth = (terms: string) =>
-      run(`next: { from: 3mo, fixed: 0EUR, ${terms} }`, '', 'economy.people={worth: 0.002EUR}');
-    const { equalRevenue, warnings } = withWorth('equalRevenue: blocks');
-    const [{ isReached, revenue, price }] = equalRevenue!;
-    assert.equal(isReached, false);
-    assert.match(warnings.join('\n'), /yields at most .* so the revenues are not equal/);
-    for (const factor of [0.8, 1.2])
-      assert.ok(
-        withWorth(`blocks: [{ price: ${(price * factor).toFixed(6)}EUR }]`).months[3].charged < revenue,
-      );
+  it('the second result has no price if people would use too little at any price', () => {
+    const { equalRevenue } = run(
+      'next: { from: 3mo, fixed: 0EUR, equalRevenue: blocks }',
+      '',
+      'economy.people={worth: 0.002EUR}',
+    );
+    const [{ isReached, priceWithResponse, text }] = equalRevenue!;
+    assert.deepEqual([isReached, priceWithResponse], [true, null]);
+    assert.match(text, /no price keeps the revenue/);
   });
 
   it('a scenario is refused if it names no usable price', () => {

@@ -101,7 +101,11 @@ describe('decisions in a study', () => {
     const [winner, ...others] = new Set(last.map(({ tariff }) => tariff));
     expect(others).to.deep.equal([]);
     expect(text)
-      .to.match(new RegExp(`^The tariff “${winner}” is adopted in every run\\. “price of ${winner}[,”]`))
+      .to.match(
+        new RegExp(
+          `^The tariff “${winner}” is adopted in every run\\. “price of ${winner} with response[,”]`,
+        ),
+      )
       .and.match(/privacy These results hold personal data\. .* show the names of groups/);
   });
 

@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import { mean, range } from 'd3-array';
+import { mean } from 'd3-array';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { simulateAggregate, type AggregateResult } from '../../../sim/aggregate/simulation.ts';
@@ -12,10 +12,9 @@ import { describeChoice } from '../../../viz/explorer/findings.ts';
 import { summarizeRun } from '../../../viz/figures/aggregate-summary.ts';
 import { listAssemblyTables } from '../../../viz/figures/assembly-tables.ts';
 import { findFeatured, listBillRows } from '../../../viz/figures/bills.ts';
-import { boardOf, type Board } from '../../../viz/figures/board.ts';
 import { listSplits } from '../../../viz/figures/tariff-decision.ts';
 import { load } from '../../sim/aggregate/support.ts';
-import { COOPERATIVE, meteredBill, ROWS, tableOf, type Row } from '../support/member-table.ts';
+import { COOPERATIVE, meteredBill, ROWS, tableOf } from '../support/member-table.ts';
 
 const read = (path: string): string => readFileSync(join(SHIPPED, '../examples', path), 'utf8');
 const METERING = read('assembly/metering.yaml').replace('duration: 1y', 'duration: 4mo');
@@ -28,10 +27,6 @@ function whatHappened(run: AggregateResult): string {
   return summarizeRun(run).what[0].text;
 }
 
-function board(text?: string, table?: string): Board | null {
-  return boardOf({ ...simulate(text, table), kind: 'aggregate', about: '', marks: [], isPersonal: true });
-}
-
 describe('the opening of an aggregate run', function () {
   this.timeout(60_000);
   const cheaper = ROWS.filter((row) => meteredBill(row) < 10).length;
@@ -40,8 +35,8 @@ describe('the opening of an aggregate run', function () {
     const run = simulate();
     expect(whatHappened(run)).to.equal(
       `The members of town chose the tariff “metered” over today's tariff, by ${cheaper} votes to ${100 - cheaper}. It applies from month 4. ` +
-        `Under “metered”, ${cheaper} of 100 members pay less than today, and ${100 - cheaper} pay more. ` +
-        'These figures are for the members and demand of month 3, at unchanged use.',
+        `Under “metered”, at today's use, ${cheaper} of 100 members pay less than today, and ${100 - cheaper} pay more. ` +
+        'No member is assumed to change their use.',
     );
     const rows = listBillRows(findFeatured(run.tariffChoices![0]), listSplits(run));
     const shops = ROWS.filter(({ group }) => group === 'shops');
@@ -116,44 +111,6 @@ describe('the opening of an aggregate run', function () {
     expect(openings.map((text) => text.includes('poorest'))).to.deep.equal([true, false, true, false]);
     expect(openings[0]).to.match(/Incomes[^.]* table/);
     expect(openings[2]).to.match(/Incomes[^.]* distribution/);
-  });
-});
-
-describe("the board's data", function () {
-  this.timeout(60_000);
-
-  it('has the mean bill of each fifth of use', () => {
-    const [{ rows }] = board()!.clusters[0].tariffs[0].splits;
-    range(5).forEach((i) =>
-      expect(rows[i].after).to.be.closeTo(mean(ROWS.slice(20 * i, 20 * i + 20), meteredBill)!, 0.0051),
-    );
-  });
-
-  it('withholds groups that differ from a fifth by two members', () => {
-    const rows = ROWS.map((row, i): Row => ({ ...row, group: i < 82 ? 'homes' : 'schools' }));
-    const [{ tariffs, notes }] = board(COOPERATIVE, tableOf(rows))!.clusters;
-    expect(tariffs[0].splits.map(({ split }) => split)).to.deep.equal(['use', 'income']);
-    expect(notes.join()).to.contain('Bills by group are withheld');
-  });
-
-  it('withholds the amounts of a tariff that changes one bill', () => {
-    const blocks = 'fixed: 10EUR, blocks: [{ upTo: 1500000, price: 0EUR }, { price: 0.01EUR }]';
-    const [{ tariffs, opening }] = board(
-      COOPERATIVE.replace(/fixed: 4EUR.*\]/, blocks).replace('9EUR', '10EUR'),
-    )!.clusters;
-    expect(tariffs[0]).to.deep.include({ everyone: null, splits: [] });
-    expect(opening.what.join())
-      .to.contain('nobody would pay less than today, fewer than 5 would pay more')
-      .and.not.match(/\b(1|99)\b/);
-  });
-
-  it('does not count a single member whose income is unknown', () => {
-    const { notes } = board(COOPERATIVE, tableOf(ROWS).replace(/,\d+\n$/, ',\n'))!;
-    expect(notes.join()).to.contain('Of the incomes, some come from the table of members; some are unknown');
-  });
-
-  it('does not exist for four members', () => {
-    expect(board(COOPERATIVE, tableOf(ROWS.slice(0, 4)))).to.equal(null);
   });
 });
 

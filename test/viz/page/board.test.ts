@@ -92,7 +92,7 @@ describe('exports of a scenario with a table of members', function () {
     expect(Math.min(...counts)).to.be.at.least(5);
     for (const hidden of ['clinic', 'cohorts', 'workloads', '1777', meteredBill(ROWS[99]).toFixed(2)])
       expect(text).not.to.contain(hidden);
-    expect((JSON.parse(text) as Board).notes.join()).to.match(/Incomes[^.]* table/);
+    expect((JSON.parse(text) as Board).notes.join()).to.match(/Incomes[^.]* records/);
   });
 
   it('refuse a slider that needs the original table', async () => {
@@ -103,9 +103,11 @@ describe('exports of a scenario with a table of members', function () {
     );
   });
 
-  it("refuse a board's page without a tariff to compare, or for something else than one run", async () => {
+  it("refuse a board's page without a tariff to compare or a pass, or for something else than one run", async () => {
     await watershed('run ~/file.yaml --set economy.tariffs={} --set governance={} --quiet --out ~/plain');
+    await watershed('run ~/file.yaml --until 4mo --quiet --out ~/short', 2);
     for (const [what, message] of [
+      ['~/short', 'has the verdict unknown'],
       ['~/plain', 'no tariff to compare'],
       ['~/', 'needs the folder of one run'],
       ['~/run ~/plain', 'shows one run'],
@@ -114,15 +116,17 @@ describe('exports of a scenario with a table of members', function () {
       expect(await watershed(`view ${what} --board --export ~/none.html`, 64)).to.contain(message);
   });
 
-  it('open on the decision, on a phone @browser', async function () {
+  it('open on the tariffs, on a phone @browser', async function () {
     const started = await startBrowser(this);
     try {
       const page = await started.browser.newPage({ offline: true, viewport: { width: 390, height: 800 } });
       for (const name of ['board.html', 'run.html', 'file.html']) {
         await page.goto(pathToFileURL(join(folder, name)).href);
-        expect(await page.textContent('[data-test="opening"]'), name).to.match(
-          /^What happened.*“metered”.*59 .*Why/,
-        );
+        const [first, text] =
+          name === 'board.html'
+            ? ['main > section', /^The tariffs at today's use.*Today's tariff.*metered.*59/]
+            : ['[data-test="opening"]', /^What happened.*“metered”.*59 .*Why/];
+        expect(await page.textContent(first), name).to.match(text);
         expect(await page.locator('[data-test="personal-data"]').count()).to.equal(
           Number(name !== 'board.html'),
         );

@@ -1,5 +1,7 @@
 /** A cooperative with a table of members, whose bills a test can calculate by itself. */
 import { range } from 'd3-array';
+import { loadScenarioText } from '../../../sim/run/load.ts';
+import type { ResolvedScenario } from '../../../sim/scenario/resolved.ts';
 
 export interface Row {
   readonly group: string;
@@ -68,3 +70,18 @@ explore:
 `;
 
 export const meteredBill = ({ use }: Row): number => 4 + use / 100;
+
+/** Returns the cooperative with other tariffs in place of `metered`. */
+export function withTariffs(...tariffs: string[]): string {
+  return COOPERATIVE.replace(/explore:[^]*/, '').replace(/metered: .*/, tariffs.join('\n    '));
+}
+
+/** Returns the scenario with the default response to prices, and answers that are worth little. */
+export function withResponse(text: string): string {
+  return text.replace(/use: \{.*?\}, /, '').replace('worth: 1EUR', 'worth: 0.05EUR');
+}
+
+export function loadCooperative(text = COOPERATIVE, rows: readonly Row[] | string = ROWS): ResolvedScenario {
+  const table = typeof rows === 'string' ? rows : tableOf(rows);
+  return loadScenarioText(text, 'cooperative.yaml', { readData: () => table });
+}

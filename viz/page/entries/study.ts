@@ -2,6 +2,7 @@
 import '../colours.css';
 import '../download/download.css';
 import '../study/study.css';
+import '../study/board.css';
 import type { AggregatePair } from '../../figures/aggregate-pair.ts';
 import type { AggregateRun } from '../../figures/aggregate-charts.ts';
 import type { Board } from '../../figures/board.ts';

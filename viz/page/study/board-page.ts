@@ -1,45 +1,57 @@
 /** The page that a board reads before its vote on a tariff. */
 import { billChart } from '../../figures/bill-chart.ts';
 import { formatCents, formatChange } from '../../figures/bills.ts';
-import type { Board, BoardCluster, BoardTariff } from '../../figures/board.ts';
+import type { BoardTable } from '../../figures/board-table.ts';
+import type { Board, Breakdown } from '../../figures/board.ts';
 import { element } from '../elements.ts';
 import { showCharts } from './chart-card.ts';
-import { openingOf } from './opening.ts';
-import { listOf, sectionOf, tableOf } from './parts.ts';
+import { listOf, sectionOf, wholeTableOf } from './parts.ts';
 import { formatFigure } from '../../../formats/quantity-text.ts';
 
 export function showBoard(root: HTMLElement, board: Board): void {
   const { scenario, about, clusters, notes } = board;
   document.title = `${scenario}: who would pay what`;
-  const header = element('header', '', element('h1', '', document.title), element('p', 'muted', about));
-  root.append(header);
+  root.classList.add('board');
+  root.append(element('header', '', element('h1', '', document.title), element('p', 'muted', about)));
   for (const cluster of clusters) {
-    const opening = openingOf(cluster.opening);
-    if (clusters.length === 1) header.append(opening);
-    else root.append(element('section', '', element('h2', '', cluster.name), opening));
-    for (const tariff of cluster.tariffs) showTariff(root, board, cluster, tariff);
+    const { name, atTodaysUse, withResponse, outlook, breakdowns } = cluster;
+    const place = clusters.length === 1 ? '' : `${name}: `;
+    for (const [id, table] of Object.entries({ comparison: atTodaysUse, response: withResponse, outlook }))
+      if (table !== null) root.append(tariffSection(id, table, place));
+    for (const breakdown of breakdowns) showBreakdown(root, board, breakdown, place);
     if (cluster.notes.length > 0) root.append(listOf(cluster.notes, 'notes'));
   }
-  root.append(sectionOf('assumptions', 'How to read this page', listOf(notes, 'lead')));
+  root.append(sectionOf('assumptions', 'How to read this page', listOf(notes, 'remarks')));
 }
 
-function showTariff(root: HTMLElement, board: Board, cluster: BoardCluster, tariff: BoardTariff): void {
-  const { scenario, currency, clusters } = board;
-  const { name, isAdopted, prices, payers, everyone, splits } = tariff;
-  const place = clusters.length === 1 ? '' : ` in ${cluster.name}`;
-  const terms = Object.entries({ Today: cluster.todaysPrices, 'This tariff': prices, 'Who pays': payers });
+function tariffSection(
+  id: string,
+  { title, lead, header, rows, notes }: BoardTable,
+  place: string,
+): HTMLElement {
+  const table = wholeTableOf(
+    place + title,
+    ['Tariff', ...header],
+    rows.map(({ name, detail, cells }) => [
+      element('div', '', element('strong', '', name), element('div', 'muted', detail)),
+      ...cells,
+    ]),
+  );
   const section = element(
     'section',
     '',
-    element('h2', '', `The tariff “${name}”${place}${isAdopted ? ' (adopted in the simulation)' : ''}`),
-    element(
-      'dl',
-      'card',
-      ...terms.flatMap(([term, text]) => [element('dt', '', term), element('dd', '', text)]),
-    ),
+    element('h2', '', place + title),
+    element('p', '', lead),
+    element('div', `card amounts tariffs ${id}`, table),
   );
-  root.append(section);
-  if (everyone === null) return;
+  if (notes.length > 0) section.append(listOf(notes, 'remarks'));
+  section.dataset['test'] = id;
+  return section;
+}
+
+function showBreakdown(root: HTMLElement, board: Board, breakdown: Breakdown, place: string): void {
+  const { scenario, currency } = board;
+  const { name, everyone, splits } = breakdown;
   const rows = [...splits.flatMap((one) => one.rows), everyone].map(({ label, members, before, after }) => [
     label,
     formatFigure(members),
@@ -47,17 +59,22 @@ function showTariff(root: HTMLElement, board: Board, cluster: BoardCluster, tari
     formatCents(after),
     formatChange(after - before),
   ]);
+  const title = `${place}Who would pay what under “${name}”`;
+  const table = wholeTableOf(title, ['Who', 'Members', 'Today', 'New bill', 'Change'], rows);
   const charts = element('div', 'cards beside');
-  const table = tableOf(
-    `Mean bill in ${currency} a month`,
-    ['Who', 'Members', 'Today', 'New bill', 'Change'],
-    rows,
+  root.append(
+    element(
+      'section',
+      '',
+      element('h2', '', title),
+      element('p', '', `Mean bills in ${currency} a month, at today's use.`),
+      element('div', 'card amounts', table),
+      charts,
+    ),
   );
-  table.classList.add('amounts');
-  section.append(charts, table);
   showCharts(
     charts,
-    splits.map((one) => billChart(one.split, one.rows, currency)),
-    { fileStem: `${scenario}-${name}`, caption: `${scenario}, tariff ${name}${place}` },
+    splits.map((one) => billChart(one.split, one.rows, currency, `“${name}” at today's use`)),
+    { fileStem: `${scenario}-${name}`, caption: `${scenario}, ${place}tariff ${name}` },
   );
 }

@@ -54,7 +54,8 @@ function cardOf(
     svg.replaceChildren();
     for (const one of nodes) svg.append(elementOf(one, marks));
     const role = marks.size > 0 ? 'group' : 'img';
-    const attributes = { width, height, role, 'aria-label': title, 'font-size': FONT_SIZE };
+    const viewBox = `0 0 ${width} ${height}`;
+    const attributes = { width, height, viewBox, role, 'aria-label': title, 'font-size': FONT_SIZE };
     for (const [key, value] of Object.entries(attributes)) svg.setAttribute(key, String(value));
     // The chart is one tab stop, and the arrow keys move within it.
     marks.keys().next().value?.setAttribute('tabindex', '0');

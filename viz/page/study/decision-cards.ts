@@ -82,7 +82,7 @@ export function billCards(run: AggregateResult): HTMLElement[] {
       }),
     );
   return cardsOf(
-    `Bills compared with today's tariff (seed ${seed})`,
+    `Bills compared with today's tariff, at today's use (seed ${seed})`,
     'Tariff',
     BILLS_HEADER.with(0, 'who'),
     options.filter(({ rows }) => rows.length > 0),

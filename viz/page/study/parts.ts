@@ -42,25 +42,38 @@ export function follow({ select }: Picker, show: (index: number) => void): void 
 
 const FIRST_ROWS = 40;
 
-/** Creates a table whose first column names the rows. A long table shows its first rows until the user asks for all. */
+function rowOf([first, ...rest]: readonly Content[]): HTMLElement {
+  return element(
+    'tr',
+    '',
+    Object.assign(element('th', '', first), { scope: 'row' }),
+    ...rest.map((cell) => element('td', '', cell)),
+  );
+}
+
+/** Creates a table whose first column names the rows, without a card or a visible title. */
+export function wholeTableOf(
+  title: string,
+  header: readonly string[],
+  rows: readonly (readonly Content[])[],
+): HTMLElement {
+  const head = element('thead', '', element('tr', '', ...header.map((text) => element('th', '', text))));
+  const body = element('tbody', '', ...rows.map(rowOf));
+  const scroller = element('div', 'scroller', element('table', '', head, body));
+  scroller.tabIndex = 0;
+  scroller.setAttribute('role', 'group');
+  scroller.setAttribute('aria-label', title);
+  return scroller;
+}
+
+/** Creates a card with a table. A long table shows its first rows until the user asks for all. */
 export function tableOf(
   title: string,
   header: readonly string[],
   rows: readonly (readonly Content[])[],
 ): HTMLElement {
-  const rowOf = ([first, ...rest]: readonly Content[]): HTMLElement =>
-    element(
-      'tr',
-      '',
-      Object.assign(element('th', '', first), { scope: 'row' }),
-      ...rest.map((cell) => element('td', '', cell)),
-    );
-  const head = element('thead', '', element('tr', '', ...header.map((text) => element('th', '', text))));
-  const body = element('tbody', '', ...rows.slice(0, FIRST_ROWS).map(rowOf));
-  const scroller = element('div', 'scroller', element('table', '', head, body));
-  scroller.tabIndex = 0;
-  scroller.setAttribute('role', 'group');
-  scroller.setAttribute('aria-label', title);
+  const scroller = wholeTableOf(title, header, rows.slice(0, FIRST_ROWS));
+  const body = scroller.querySelector('tbody')!;
   const card = element('div', 'card', element('h3', '', title), scroller);
   if (rows.length <= FIRST_ROWS) return card;
   const more = card.appendChild(buttonOf('action', {}, `Show all ${formatFigure(rows.length)} rows`));

@@ -1,0 +1,96 @@
+/** Repeats a scenario over several seeds: as written, with today's tariff throughout, and with each other tariff. */
+import { NEVER_US } from '../../core/kernel/time.ts';
+import type { ResolvedCluster, ResolvedScenario } from '../scenario/resolved.ts';
+import { MICROS } from './context.ts';
+import { AggregateSimulation, simulateAggregate, type AggregateResult } from './simulation.ts';
+import type { ComparedTariff, TariffChoice } from './tariff-choices.ts';
+import { FIRST_TARIFF } from './tariff-name.ts';
+import type { NamedTariff } from './tariff-schedule.ts';
+import { todaysEconomyOf } from './todays-use.ts';
+
+const SEEDS = 10;
+
+/** Each list has one run for each seed. */
+export interface TariffOutlook {
+  readonly asWritten: readonly AggregateResult[];
+  /** The runs in which one tariff replaces the first without a vote, by its name. `FIRST_TARIFF` is today's. */
+  readonly imposed: ReadonlyMap<string, readonly AggregateResult[]>;
+}
+
+/** Imposes the tariffs at the prices of `choices`. `onProgress` gets the share of the runs that are complete. */
+export function simulateOutlook(
+  scenario: ResolvedScenario,
+  choices: readonly TariffChoice[],
+  onProgress?: (share: number) => void,
+): TariffOutlook {
+  const names = new Set(choices.flatMap(({ tariffs }) => tariffs.map(({ name }) => name)));
+  let done = 0;
+  const repeat = (simulate: (seed: number) => AggregateResult): AggregateResult[] =>
+    Array.from({ length: SEEDS }, (_, i) => {
+      onProgress?.(done++ / (SEEDS * (names.size + 2)));
+      return simulate(i + 1);
+    });
+  const fixed = { ...scenario, clusters: scenario.clusters.map(withoutTariffChanges) };
+  const clusters = fixed.clusters.map((cluster) =>
+    cluster.economy === undefined
+      ? cluster
+      : { ...cluster, economy: todaysEconomyOf(scenario, cluster.name, cluster.economy) },
+  );
+  const imposed = new Map([
+    [FIRST_TARIFF, repeat((seed) => simulateAggregate({ ...fixed, clusters, seed }))],
+  ]);
+  for (const name of names)
+    imposed.set(
+      name,
+      repeat((seed) => simulateImposed(scenario, new AggregateSimulation({ ...fixed, seed }), choices, name)),
+    );
+  return { asWritten: repeat((seed) => simulateAggregate({ ...scenario, seed })), imposed };
+}
+
+function withoutTariffChanges(cluster: ResolvedCluster): ResolvedCluster {
+  const { economy, governance } = cluster;
+  const proposals = governance?.proposals.filter(({ changes }) =>
+    changes.every(({ what }) => what !== 'tariff'),
+  );
+  return {
+    ...cluster,
+    ...(economy && { economy: { ...economy, tariffs: economy.tariffs.slice(0, 1) } }),
+    ...(governance && { governance: { ...governance, proposals: proposals! } }),
+  };
+}
+
+/** Runs `simulation`, which has no later tariffs, with the named tariff of `scenario` in each cluster that has it. */
+function simulateImposed(
+  scenario: ResolvedScenario,
+  simulation: AggregateSimulation,
+  choices: readonly TariffChoice[],
+  name: string,
+): AggregateResult {
+  simulation.clusters.forEach((cluster, i) => {
+    const choice = choices.find((one) => one.cluster === cluster.name);
+    const tariff = choice?.tariffs.find((one) => one.name === name);
+    if (choice === undefined || tariff === undefined || name === choice.opening) return;
+    const declared = scenario.clusters[i].economy?.tariffs.find((one) => one.name === name);
+    // A proposal with `prices` declares no tariff, and takes effect after its vote.
+    const month =
+      declared === undefined
+        ? choice.votes.findLast((vote) => vote.tariff === name)!.month
+        : Math.round(declared.fromUs / simulation.context.settings.monthUs);
+    cluster.tariffs.impose(withPrices(declared ?? cluster.tariff, tariff), Math.max(1, month));
+  });
+  while (!simulation.isDone) simulation.step();
+  return simulation.result();
+}
+
+function withPrices(terms: NamedTariff, { name, fixed, lifeline, blocks }: ComparedTariff): NamedTariff {
+  return {
+    ...terms,
+    name,
+    fixedMicros: Math.round(fixed * MICROS),
+    lifelineRequests: lifeline,
+    blocks: blocks.map(({ upToTokens, price }) => ({
+      upToTokens: upToTokens ?? NEVER_US,
+      microsPerThousand: Math.round(price * MICROS),
+    })),
+  };
+}
