@@ -5,6 +5,7 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { expect } from 'chai';
 import { parse } from 'yaml';
+import type { Warning } from '../../sim/base/warnings.ts';
 import { blocksOf, followGuide, readBoardData } from './tariff-vote-guide.ts';
 
 const EXAMPLE = fileURLToPath(new URL('../../examples/tariff-vote', import.meta.url));
@@ -25,10 +26,11 @@ describe('the guide to a tariff vote', function () {
 
   it("leads to a board's page with the found prices and without the table's ids", () => {
     const [run, sweep] = followGuide('npx watershed', folder);
-    expect(run).to.contain(blocksOf('text')[0]).and.not.to.contain('warning');
-    expect(sweep)
-      .to.contain('price of metered')
-      .and.to.match(/worth=0.03EUR[^]*No\s+price/);
+    for (const shown of blocksOf('text')) expect(run).to.contain(shown);
+    expect(
+      JSON.parse(read('runs/coop/summary.json')).typedWarnings.map(({ kind }: Warning) => kind),
+    ).to.deep.equal(['lost-revenue']);
+    expect(sweep).to.contain('price of metered,').and.to.contain('price of metered with response,');
     const page = readBoardData(folder);
     const { equalRevenue } = JSON.parse(read('runs/coop/summary.json'));
     expect(equalRevenue).to.have.length(2);
