@@ -35,9 +35,21 @@ export interface PriceResponse {
   readonly value: number;
 }
 
+/** A subscriber who can send only a part of the wanted requests. */
+export interface ShareView extends Omit<PriceView, 'price'> {
+  /** Above 0, and at most 1. */
+  readonly share: number;
+}
+
 /** A demand curve. Scenarios select it with `aggregate.use`. */
 export interface UseBehaviour extends Definition {
   use(subscriber: PriceView, context: AggregateContext): PriceResponse;
+  /**
+   * Returns the highest price at which the subscriber sends at least `share` of the wanted requests. With this function,
+   * subscribers plan the month as a whole, and send their most valuable requests. Without it, they decide each request
+   * at the price of the current block.
+   */
+  priceFor?(subscriber: ShareView, context: AggregateContext): number;
 }
 
 /** One person's month. For a former subscriber, the figures are those that a subscription would have given. */

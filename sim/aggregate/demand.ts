@@ -2,9 +2,10 @@
 import { addTokens, createMeter, totalOf, type BillTotal } from '../../core/economy/billing/meter.ts';
 import type { TariffTerms } from '../../core/economy/ledger/tariffs.ts';
 import { MICROS, type RunContext } from './context.ts';
-import type { AggregateContext, PriceResponse, PriceView, UseBehaviour } from './definitions.ts';
+import type { AggregateContext, PriceResponse, PriceView, ShareView, UseBehaviour } from './definitions.ts';
 import type { Hook, Subject } from './hook.ts';
 import type { UserGroup } from './user-group.ts';
+import { expectNumber } from '../extensions/guard.ts';
 
 /** Returns the bill for a month's tokens beyond the lifeline. */
 export function billTotal(tariff: TariffTerms, prepaidTokens: number, tokens: number): BillTotal {
@@ -77,6 +78,10 @@ export interface Plan {
 const use = (behaviour: UseBehaviour, view: PriceView, context: AggregateContext): PriceResponse =>
   behaviour.use(view, context);
 
+const priceFor = (behaviour: UseBehaviour, view: ShareView, context: AggregateContext): number =>
+  behaviour.priceFor!(view, context);
+const expectPrice = expectNumber(0, Number.MAX_VALUE);
+
 function expectResponse(result: unknown): string | null {
   const { share, value } = (result ?? {}) as Partial<PriceResponse>;
   const isValid = typeof share === 'number' && share >= 0 && share <= 1 && Number.isFinite(value);
@@ -93,7 +98,15 @@ export function respondTo(
   return behaviour.call(use, view, subject, key, month, expectResponse);
 }
 
-/** At each step, the subscriber sends the demand curve's share of the wanted requests until the step or the budget ends. */
+/** Returns true if a behaviour's subscribers plan the month as a whole. */
+export function plansAhead({ definition }: Hook<'useBehaviours'>): boolean {
+  return definition.priceFor !== undefined;
+}
+
+/**
+ * Unless the subscriber plans ahead, they send the demand curve's share of the wanted requests at each step, until the
+ * step or the budget ends.
+ */
 export function planMonth(
   context: RunContext,
   behaviour: Hook<'useBehaviours'>,
@@ -104,6 +117,10 @@ export function planMonth(
 ): Plan {
   const { key, income, worth } = buyer;
   const free = respondTo(context, behaviour, { price: 0, worth, income }, key, subject);
+  const lifeline = wants.lifeline * free.share;
+  const lifelineValue = lifeline * free.value;
+  if (plansAhead(behaviour))
+    return { lifeline, lifelineValue, ...planAhead(context, behaviour, steps, buyer, wants.others, subject) };
   let wanted = wants.others;
   let { budget } = buyer;
   let others = 0;
@@ -119,6 +136,47 @@ export function planMonth(
     wanted -= sent / share;
     budget -= sent * price;
   }
-  const lifeline = wants.lifeline * free.share;
-  return { lifeline, lifelineValue: lifeline * free.value, others, othersValue };
+  return { lifeline, lifelineValue, others, othersValue };
+}
+
+/**
+ * Chooses the number of requests that gives the highest surplus within the budget. A higher price removes choices and
+ * lowers the surplus of the others, so it never raises the best one.
+ */
+export function planAhead(
+  context: RunContext,
+  behaviour: Hook<'useBehaviours'>,
+  steps: readonly PriceStep[],
+  { key, income, worth, budget }: Buyer,
+  wanted: number,
+  subject: Subject,
+): Pick<Plan, 'others' | 'othersValue'> {
+  const respond = (price: number): PriceResponse =>
+    respondTo(context, behaviour, { price, worth, income }, key, subject);
+  const valueOfBest = (share: number): number =>
+    respond(behaviour.call(priceFor, { share, worth, income }, subject, key, context.month, expectPrice))
+      .value;
+  let best = { others: 0, othersValue: 0 };
+  let bestSurplus = 0;
+  // The requests of the earlier steps, and their cost.
+  let earlier = 0;
+  let cost = 0;
+  for (const { requests, price } of steps) {
+    if (earlier >= wanted) break;
+    const affordable = price === 0 ? Infinity : Math.max(0, budget - cost) / price;
+    const { share, value } = respond(price);
+    const others = Math.min(wanted * share, earlier + Math.min(requests, affordable));
+    if (others > earlier) {
+      const othersValue = others * (others < wanted * share ? valueOfBest(others / wanted) : value);
+      const surplus = othersValue - cost - (others - earlier) * price;
+      if (surplus >= bestSurplus) {
+        best = { others, othersValue };
+        bestSurplus = surplus;
+      }
+    }
+    if (affordable < requests) break;
+    earlier += requests;
+    cost += requests * price;
+  }
+  return best;
 }

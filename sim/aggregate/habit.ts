@@ -6,7 +6,7 @@ import type { TariffTerms } from '../../core/economy/ledger/tariffs.ts';
 import { meanCapped } from '../base/arithmetic.ts';
 import { MICROS } from './context.ts';
 import type { PriceResponse } from './definitions.ts';
-import { billTotal, priceSteps, type Wants } from './demand.ts';
+import { billTotal, priceSteps, type PriceStep, type Wants } from './demand.ts';
 
 export interface Today {
   readonly tariff: TariffTerms;
@@ -25,9 +25,14 @@ export interface ObservedUse {
 }
 
 /** The member's demand curve. */
-type Respond = (price: number, worth: number) => PriceResponse;
+interface Curve {
+  respond(price: number, worth: number): PriceResponse;
+  /** Set if the member plans the month as a whole. Returns the requests that they send of those that they want. */
+  readonly plan?: ((steps: readonly PriceStep[], wanted: number, worth: number) => number) | undefined;
+}
 
 const BISECTIONS = 20;
+const NEGLIGIBLE_REQUESTS = 0.5;
 
 export class Habit {
   readonly billMicros: number;
@@ -35,7 +40,7 @@ export class Habit {
   readonly worth: number;
   /** The monthly value of membership beyond that of the answers. */
   readonly attachment: number;
-  /** True if the demand curve sends nothing at a price that the member pays today. */
+  /** True if the demand curve cannot give the member's use at today's prices. */
   readonly isContradicted: boolean;
   private readonly today: Today;
   /** Monthly requests at a price of 0 within today's lifeline and beyond it, and the tokens of one of each. */
@@ -47,7 +52,7 @@ export class Habit {
   private activeDays = NaN;
 
   /** `margin` is the member's least surplus today, as a share of the bill. */
-  constructor(today: Today, use: ObservedUse, assumedWorth: number, margin: number, respond: Respond) {
+  constructor(today: Today, use: ObservedUse, assumedWorth: number, margin: number, curve: Curve) {
     const { tariff, prepaidTokens, days } = today;
     const { requests, tokens } = use;
     const estimate = withinLifeline(requests, days, tariff.lifelineRequests);
@@ -60,19 +65,26 @@ export class Habit {
     this.otherSize = free >= requests ? meanSize : Math.max(0, tokens - freeTokens) / (requests - free);
     this.billMicros = billTotal(tariff, prepaidTokens, Math.round((requests - free) * this.otherSize)).micros;
     let left = requests - free;
-    const used = priceSteps(tariff, prepaidTokens, this.otherSize).flatMap(({ requests: most, price }) => {
+    const steps = priceSteps(tariff, prepaidTokens, this.otherSize);
+    const used = steps.flatMap(({ requests: most, price }) => {
       const sent = Math.min(left, most);
       left -= sent;
       return sent > 0 ? { sent, price } : [];
     });
     this.worth = Math.max(assumedWorth, ...used.map(({ price }) => price));
-    const parts = [{ sent: free, price: 0 }, ...used].map(({ sent, price }) => {
-      const { share, value } = respond(price, this.worth);
+    // A member who plans ahead judges every request by the price of the last one.
+    const judged = curve.plan === undefined ? used : used.map(({ sent }) => ({ ...used.at(-1)!, sent }));
+    const parts = [{ sent: free, price: 0 }, ...judged].map(({ sent, price }) => {
+      const { share, value } = curve.respond(price, this.worth);
       return { wanted: sent / (share || 1), value: sent * value, isContradicted: sent > 0 && share === 0 };
     });
-    this.isContradicted = parts.some(({ isContradicted }) => isContradicted);
     this.lifeline = parts[0].wanted;
     this.others = parts.slice(1).reduce((sum, { wanted }) => sum + wanted, 0);
+    // Where block prices fall, no demand may make today's use the best plan.
+    const planned = curve.plan?.(steps, this.others, this.worth) ?? requests - free;
+    this.isContradicted =
+      parts.some(({ isContradicted }) => isContradicted) ||
+      Math.abs(planned - (requests - free)) > NEGLIGIBLE_REQUESTS;
     const value = parts.reduce((sum, part) => sum + part.value, 0);
     this.attachment = Math.max(0, ((1 + margin) * this.billMicros) / MICROS - value);
   }

@@ -3,11 +3,22 @@ import type { TariffTerms } from '../../core/economy/ledger/tariffs.ts';
 import { power } from '../base/arithmetic.ts';
 import type { ResolvedEconomy } from '../scenario/economy/resolved-economy.ts';
 import { MICROS, type RunContext } from './context.ts';
-import { planMonth, priceSteps, respondTo, type Buyer, type Plan, type Wants } from './demand.ts';
+import {
+  planAhead,
+  planMonth,
+  plansAhead,
+  priceSteps,
+  respondTo,
+  type Buyer,
+  type Plan,
+  type PriceStep,
+  type Wants,
+} from './demand.ts';
 import { Habit, withinLifeline, type ObservedUse, type Today } from './habit.ts';
 import type { Subject } from './hook.ts';
 import { ATTACHMENT, type Population, type Span } from './population.ts';
 import { todaysPricesOf } from '../scenario/aggregate/todays-prices.ts';
+import type { PriceResponse } from './definitions.ts';
 
 /** The subscriber whose behaviour is being called. One object serves all calls, and only extensions need the id. */
 class CurrentSubscriber implements Subject {
@@ -61,19 +72,25 @@ export class Planner {
     const habits = Array.from({ length: until - from }, (_, row) => {
       const i = (current.index = from + row);
       const income = people.incomeMicros[i] / MICROS;
+      const key = people.keys[i];
+      const respond = (price: number, worth: number): PriceResponse =>
+        respondTo(context, group.use, { price, worth, income }, key, current);
+      const plan = (steps: readonly PriceStep[], wanted: number, worth: number): number =>
+        planAhead(context, group.use, steps, { key, income, worth, budget: Infinity }, wanted, current)
+          .others;
       return new Habit(
         { ...today, prepaidTokens: today.prepaidTokens + extraPrepaidOf(span, i) },
         useOf(row),
         income * worthPerIncome(span),
         people.draw(i, ATTACHMENT),
-        (price, worth) => respondTo(context, group.use, { price, worth, income }, people.keys[i], current),
+        { respond, plan: plansAhead(group.use) ? plan : undefined },
       );
     });
     if (habits.some(({ isContradicted }) => isContradicted))
       context.warn(
         'contradicted-use',
         `${current.cluster}, today`,
-        `"${group.use.name}" sends nothing at a price that members pay today, so it cannot give their use; choose another "use"`,
+        `"${group.use.name}" cannot give the use that some members have at today's prices; set "use: willingness-to-pay" in "aggregate"`,
       );
     return habits;
   }

@@ -1,4 +1,4 @@
-/** The built-in behaviours and voting rule of aggregate mode. docs/guides/aggregate.md gives their equations. */
+/** The built-in behaviours and voting rule of aggregate mode. docs/reference/aggregate.md gives their equations. */
 import { NO, PASSED, YES } from '../../core/governance/documents/documents.ts';
 import { countVotes } from '../../core/governance/voting/tally.ts';
 import { clamp, exp, log, power, sumOf, WEIGHT_UNITS } from '../base/arithmetic.ts';
@@ -30,6 +30,12 @@ export const USE_BEHAVIOURS: Readonly<Record<string, UseBehaviour>> = {
       const rest = 1 - elasticity;
       const above = rest === 0 ? log(most / from) : (power(most / from, rest) - 1) / rest;
       return { share: power(from / least, -elasticity), value: from * (1 + above) };
+    },
+    // The mean surplus of a request rises with its price here. People who decided request by request would waste a
+    // cheap block on requests of little value, and so gain from a higher price.
+    priceFor({ share, worth }, { parameters: { elasticity, floor, ceiling } }) {
+      const most = Math.max(floor, ceiling) * worth;
+      return elasticity === 0 ? most : Math.min(most, floor * worth * power(share, -1 / elasticity));
     },
   },
 };

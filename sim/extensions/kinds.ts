@@ -72,7 +72,7 @@ export const KINDS: Readonly<Record<Kind, KindRules>> = {
     fields: ['statement'],
   },
   votingRules: { label: 'voting rule', required: ['ballot', 'count'], optional: [] },
-  useBehaviours: { label: 'use behaviour', required: ['use'], optional: [] },
+  useBehaviours: { label: 'use behaviour', required: ['use'], optional: ['priceFor'] },
   churnBehaviours: { label: 'churn behaviour', required: ['churn'], optional: [] },
   investmentBehaviours: { label: 'investment behaviour', required: ['invest'], optional: [] },
   opinionBehaviours: { label: 'opinion behaviour', required: ['shift'], optional: [] },

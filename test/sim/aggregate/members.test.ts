@@ -143,6 +143,14 @@ describe('today as the baseline', () => {
     expect(lostAt('18EUR')).to.be.above(100);
   });
 
+  it('gives no verdict if a member who plans ahead would never choose their use', () => {
+    // With the demand that explains a use just inside the cheap block, the dear one is not worth buying.
+    const falling = charging('blocks: [{ upTo: 100000, price: 0.05EUR }, { price: 0.0001EUR }]');
+    const verdictOf = (use: string) =>
+      runCoop('requests,tokens\n101,101000', TABLE, ...falling, `aggregate.use=${use}`).verdict;
+    expect(['willingness-to-pay', 'constant-elasticity'].map(verdictOf)).to.deep.equal(['pass', 'unknown']);
+  });
+
   it('applies a base rate of churn that the scenario states', () => {
     const { months } = runCoop(CSV, TABLE, 'aggregate={ churn: { name: dissatisfaction, base: 5% } }');
     expect(months[0].left).to.be.within(12, 40);
