@@ -1,4 +1,4 @@
-# Two neighbours that can buy each other's answers. See docs/guides/clusters.md. All values are assumptions.
+# Two neighbours that can buy each other's answers. See docs/guides/aggregate.md. All values are assumptions.
 
 scenario: neighbours
 about: A village owns a GPU, and can also buy answers from a city that has spare capacity.

@@ -1,5 +1,5 @@
 /** Runs the commands of docs/guides/aggregate.md in a copy of its examples. */
-import { spawnSync } from 'node:child_process';
+import { execSync, spawnSync } from 'node:child_process';
 import { cpSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -10,6 +10,12 @@ import { describeLong } from '../support/long.ts';
 const HOME = fileURLToPath(new URL('../..', import.meta.url));
 const PAGE = readFileSync(join(HOME, 'docs/guides/aggregate.md'), 'utf8');
 const COMMANDS = [...PAGE.replaceAll('\\\n', '').matchAll(/^npx watershed (.*)$/gm)].map(([, line]) => line);
+const SWEEPS = [...PAGE.replaceAll('\\\n', '').matchAll(/^npx watershed (sweep .*)\n```\n\n((?:\|.*\n)+)/gm)];
+const cellsOf = (row: string) =>
+  row
+    .split('|')
+    .slice(2, -1)
+    .map((cell) => cell.trim());
 
 describeLong('the guide to aggregate mode', function () {
   this.timeout(300_000);
@@ -28,7 +34,7 @@ describeLong('the guide to aggregate mode', function () {
 
   before(() => {
     folder = mkdtempSync(join(tmpdir(), 'watershed-aggregate-guide-'));
-    for (const name of ['two-tariffs', 'quadratic-voting', 'assembly'])
+    for (const name of ['two-tariffs', 'quadratic-voting', 'clusters', 'assembly'])
       cpSync(join(HOME, 'examples', name), folder, { recursive: true });
   });
   after(() => rmSync(folder, { recursive: true, force: true }));
@@ -44,9 +50,34 @@ describeLong('the guide to aggregate mode', function () {
     expect(documented('compare')).to.contain('consumer surplus');
   });
 
+  it('meets the expected success rate, and misses a higher one', () => {
+    expect(documented('run blocks.yaml --set')).to.match(/verdict +pass/);
+    const missed = watershed('run blocks.yaml --set expect.okAtLeast=100% --out runs/missed', 1);
+    expect(missed).to.contain('of the requests succeeded, expected at least 100 %');
+  });
+
+  it('shows the shipped extension and seven sweeps', () => {
+    expect(PAGE).to.contain(read('rival.ts'));
+    expect(SWEEPS).to.have.length(7);
+  });
+
+  for (const [, command, table] of SWEEPS)
+    it(`gives the figures of ${command.slice(0, 50)}`, () => {
+      const line = `"${process.execPath}" "${join(HOME, 'cli/watershed.js')}" ${command} --jobs 1 --json`;
+      const { variants } = JSON.parse(execSync(line, { cwd: folder, encoding: 'utf8', maxBuffer: 1e8 }));
+      const [metrics, , ...rows] = table.trim().split('\n').map(cellsOf);
+      expect(rows).to.have.length(variants.length);
+      for (const [i, row] of rows.entries())
+        for (const [column, cell] of row.entries()) {
+          const shown = Number(cell.replace('−', '-').replaceAll(',', ''));
+          const rounding = 0.51 * 10 ** -(cell.split('.')[1]?.length ?? 0);
+          expect(variants[i].measures[metrics[column]].mean, metrics[column]).to.be.closeTo(shown, rounding);
+        }
+    });
+
   it('compares quadratic voting with majority rule', () => {
     expect(PAGE).to.contain(read('quadratic.ts'));
-    expect(documented('sweep')).to.contain('welfare efficiency');
+    expect(documented('sweep scenario.yaml')).to.contain('welfare efficiency');
     expect(watershed('check scenario.yaml --extension quadratic.ts')).to.match(/^equal/);
   });
 

@@ -25,7 +25,6 @@ const ROOT = fileURLToPath(new URL('../..', import.meta.url));
 const TESTED_APART = [
   'docs/guides/extensions.md',
   'docs/guides/aggregate.md',
-  'docs/guides/clusters.md',
   'docs/guides/policies.md',
   'docs/guides/sizing.md',
   'docs/guides/tariff-vote.md',
