@@ -36,16 +36,17 @@ export function formatSeconds(us: number): string {
 /** Formats a result for a table or a chart: the larger it is, the fewer decimals it gets. */
 export function formatFigure(value: number): string {
   const size = Math.abs(value);
+  if (size < ROUNDING_ERROR) return '0';
   const decimals = size >= 1_000 ? 0 : size >= 100 ? 1 : 2;
   const digits = size >= 10 ? { maximumFractionDigits: decimals } : { maximumSignificantDigits: 3 };
-  const text = format(value + 0, digits);
+  const text = format(value, digits);
   // Many figures are percentages, for which 100 would hide that something failed.
   const isShort = text === '100' && value < 100 - ROUNDING_ERROR;
   return (isShort ? formatPercentage(value) : text).replace('-', '−');
 }
 
-/** A percentage that is this close to 0 or 100 differs from it only by floating-point arithmetic. */
-const ROUNDING_ERROR = 1e-6;
+/** A figure that is this close to 0 or 100 differs from it only by floating-point arithmetic. */
+const ROUNDING_ERROR = 1e-9;
 
 /** Formats a share, e.g. `75.2 %`. */
 export function formatPercent(part: number, whole: number): string {

@@ -1,14 +1,14 @@
 /** Formats estimates for the terminal. */
 import type { Difference, VariantAnalysis } from '../../sim/study/analysis.ts';
 import type { Estimate } from '../../sim/study/statistics.ts';
-import { formatNumber } from '../../formats/quantity-text.ts';
+import { formatFigure } from '../../formats/quantity-text.ts';
 
 export const ALIKE = 'alike';
 
 /** Returns two cells: the mean and its interval. */
 export function formatEstimate(estimate: Estimate | null): [string, string] {
   if (estimate === null) return ['–', ''];
-  return formatSmall(estimate) ?? [formatValue(estimate.mean), formatInterval(estimate)];
+  return formatSmall(estimate) ?? [formatFigure(estimate.mean), formatInterval(estimate)];
 }
 
 /** Like `formatEstimate`, for a variant's mean. An invalid one is marked, and gets no interval. */
@@ -20,13 +20,8 @@ export function formatMeasure({ measures, isInvalid }: VariantAnalysis, metric: 
 /** Like `formatEstimate`, with a sign, and a star if the difference is significant. */
 export function formatDifference(difference: Difference | null): [string, string] {
   if (difference === null) return ['–', ''];
-  const { mean, margin, isSignificant } = difference;
-  // A difference that exceeds its margin must not be rounded to 0.
-  const isHidden = margin !== null && Math.abs(mean) > margin && formatValue(mean) === '0';
-  const [size, interval] = formatSmall(difference) ?? [
-    isHidden ? mean.toPrecision(1).replace('-', '−') : formatValue(mean),
-    formatInterval(difference),
-  ];
+  const { mean, isSignificant } = difference;
+  const [size, interval] = formatEstimate(difference);
   return [
     `${mean > 0 ? '+' : ''}${size}`,
     interval === '' ? '' : `${interval}${isSignificant ? ' *' : '  '}`,
@@ -60,14 +55,9 @@ function formatInterval(estimate: Estimate): string {
   if (margin === null) return '';
   if (interval === null) return ALIKE;
   const [low, high] = interval;
-  if (isSymmetric(estimate)) return formatValue(margin) === '0' ? '± <0.01' : `± ${formatValue(margin)}`;
+  if (isSymmetric(estimate))
+    return margin < 0.005 ? '± <0.01' : `± ${formatFigure(Number(margin.toFixed(2)))}`;
   // The limits of a wide interval need only one decimal.
-  const format = (limit: number): string => formatValue(high - low >= 5 ? Number(limit.toFixed(1)) : limit);
+  const format = (limit: number): string => formatFigure(high - low >= 5 ? Number(limit.toFixed(1)) : limit);
   return `[${format(low)}, ${format(high)}]`;
-}
-
-export function formatValue(value: number): string {
-  const size = Math.abs(value);
-  const rounded = size >= 1_000 ? Math.round(value) : Number(value.toFixed(size >= 100 ? 1 : 2));
-  return (size >= 1_000 ? formatNumber(rounded) : String(rounded)).replace('-', '−');
 }

@@ -2,7 +2,7 @@ import { labelOf } from '../../sim/study/metric.ts';
 import { columnOf } from '../../sim/study/results.ts';
 import type { Study } from '../../sim/study/study.ts';
 import { clip, COLUMNS, escapeControls } from '../terminal/lines.ts';
-import { formatValue } from './study-format.ts';
+import { formatFigure } from '../../formats/quantity-text.ts';
 import { formatWidth } from './study-warnings.ts';
 import { clearProgressLine } from '../terminal/progress-line.ts';
 
@@ -37,5 +37,5 @@ export function describeProgress(study: Study, spentMs: number, nextShare = 0): 
   const metric = runs.find(Boolean)?.metrics.find(({ kind }) => kind === 'proportion');
   const values = metric === undefined ? [] : columnOf(runs, metric).filter((value) => value !== null);
   if (values.length === 0) return counts;
-  return `${counts}  ${labelOf(metric!)} ${formatValue(values.reduce((sum, value) => sum + value) / values.length)}`;
+  return `${counts}  ${labelOf(metric!)} ${formatFigure(values.reduce((sum, value) => sum + value) / values.length)}`;
 }

@@ -14,12 +14,12 @@ import { findHeadline } from '../../viz/study/headline.ts';
 import { findFactors, labelVariant, valueOf } from '../../viz/study/labels.ts';
 import { alignColumns, COLUMNS, printLine } from '../terminal/lines.ts';
 import { isSurplus, SURPLUS_BASIS } from '../aggregate/surplus.ts';
-import { ALIKE, formatDifference, formatMeasure, formatValue } from './study-format.ts';
+import { ALIKE, formatDifference, formatMeasure } from './study-format.ts';
 import { isGrid, tabulateGrid, type Table } from './study-grid.ts';
 import { markShifts, type MarkOf } from './study-shifts.ts';
 import { listWarnings } from './study-warnings.ts';
 import { median } from '../../core/kernel/quantile.ts';
-import { counted } from '../../formats/quantity-text.ts';
+import { counted, formatFigure } from '../../formats/quantity-text.ts';
 
 type Rows = string[][];
 type Report = readonly [tables: readonly Table[], legend: readonly string[]];
@@ -146,7 +146,7 @@ function explainNotation(cells: readonly string[], analysis: Analysis, shown: re
 function singleReport({ variants: [variant] }: Analysis, metrics: readonly Metric[]): Report {
   const rows = metrics.map((metric) => {
     const estimate = variant.measures[metric.name]!;
-    const spread = estimate.isAlike ? '' : `${formatValue(estimate.least)} – ${formatValue(estimate.most)}`;
+    const spread = estimate.isAlike ? '' : `${formatFigure(estimate.least)} – ${formatFigure(estimate.most)}`;
     return [labelOf(metric), ...formatMeasure(variant, metric.name), spread];
   });
   return [[{ rows: [['', 'mean', '', 'min – max'], ...rows] }], []];
@@ -189,10 +189,10 @@ function designReport({ variants }: Analysis, metrics: readonly Metric[], markOf
     const rowOf = ({ row }: typeof least): string => (least.mean === most.mean ? '' : String(row));
     return [
       `${labelOf(metric)} ${markOf(metric, 0)}`.trimEnd(),
-      formatValue(median(sorted.map(({ mean }) => mean))),
-      formatValue(least.mean),
+      formatFigure(median(sorted.map(({ mean }) => mean))),
+      formatFigure(least.mean),
       rowOf(least),
-      formatValue(most.mean),
+      formatFigure(most.mean),
       rowOf(most),
     ];
   });

@@ -211,7 +211,7 @@ describe('dashboard accuracy @browser', function () {
     recordRun(join(folder, 'stopped'), load(NEVER_BACK), 60 * SECOND_US);
     const page = await openPage(`${await serve('stopped')}#view=map&t=100&select=fault:1`);
     expect(await page.textContent(at('clock'))).to.equal('1:00.0 / 2:00');
-    await page.waitForSelector('text=During, 0:15 – 1:00');
+    await page.waitForSelector('text=Sent during, 0:15 – 1:00');
   });
 
   it('a request that was open at the end of the run is not shown as failed', async () => {

@@ -4,6 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { Page } from 'playwright-core';
 import type { Frame } from '../../../sim/record/frame.ts';
+import type { Summary } from '../../../sim/record/summary.ts';
 import { headerOf } from '../../../sim/record/recorder.ts';
 import { buildPage } from '../../../viz/build.ts';
 import { MemoryFrameSource } from '../../../viz/data/frame-source.ts';
@@ -98,12 +99,9 @@ describe('dashboard views @browser', function () {
 
   it('a fault opened from the timeline shows the outcomes of requests during it', async () => {
     const page = await openPage(served.url);
-    const frames = (await (await fetch(`${served.url}api/frames`)).json()) as Frame[];
-    const [{ atUs, untilUs, label }] = headerOf(tinyScenario()).faults;
-    const ended = frames
-      .filter(({ timeUs }) => timeUs > atUs && timeUs <= untilUs!)
-      .flatMap(({ outcomes }) => Object.values(outcomes))
-      .reduce((sum, count) => sum + count, 0);
+    const { outcomesByPhase } = (await (await fetch(`${served.url}api/summary`)).json()) as Summary;
+    const [{ atUs, label }] = headerOf(tinyScenario()).faults;
+    const ended = Object.values(outcomesByPhase.during).reduce((sum, count) => sum + count, 0);
     expect(ended).to.be.above(0);
     await page
       .locator('.fault .band')
