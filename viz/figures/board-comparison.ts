@@ -53,6 +53,7 @@ export function compareAtTodaysUse(choice: TariffChoice, { safe }: Selection, cu
     ],
     notes: [
       ...tariffs.flatMap((tariff) => describeFoundPrice(choice, tariff)),
+      ...describeUnlisted(choice),
       ...tariffs.filter((tariff) => !safe.includes(tariff)).map(explainWithheld),
     ],
   };
@@ -65,6 +66,14 @@ function describeFoundPrice(choice: TariffChoice, { name, equalRevenue: found }:
   const price = { fixed: 'monthly charge', blocks: 'price of use' }[found.moved] ?? `price of ${found.moved}`;
   return [
     `The ${price} under ${quoteTariff(name)} was set to raise the same revenue as ${nameReference(choice, found)}.`,
+  ];
+}
+
+/** A proposal with `prices` multiplies the tariff before it, so its prices depend on the earlier votes. */
+function describeUnlisted({ tariffs, votes }: TariffChoice): string[] {
+  if (votes.every(({ tariff }) => tariffs.some(({ name }) => name === tariff))) return [];
+  return [
+    `The prices of ${quoteTariff(tariffs.at(-1)!.name)} are an example from one simulation with several proposals, and include the changes that passed before it. Other simulations can reach other prices.`,
   ];
 }
 

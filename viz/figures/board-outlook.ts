@@ -44,13 +44,14 @@ export function describeOutlook(
       ],
     };
   });
-  // The rows above have one tariff each, so successive tariffs need a row of their own.
+  // The rows above have one tariff each, so successive or unlisted tariffs need a row of their own.
   const later = asWritten.map((run) => listLaterTariffs(run, cluster));
-  if (later.some(({ length }) => length > 1))
+  const listed = later.flat().filter((name) => tariffs.some((one) => one.name === name));
+  if (later.some(({ length }) => length > 1) || listed.length < later.flat().length)
     rows.push({
       name: 'All changes in turn',
       detail: '',
-      cells: ['–', ...describeEndings(asWritten, cluster, later.flat().every(isShown))],
+      cells: ['–', ...describeEndings(asWritten, cluster, [FIRST_TARIFF, ...listed].every(isShown))],
     });
   return {
     title: `After ${counted(months.at(-1)!.month, 'month')} (simulated)`,

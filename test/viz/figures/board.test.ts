@@ -154,6 +154,16 @@ describe("the board's ranges", function () {
     expect(cellsOf(clusterFor(withCosts(text)).outlook)['All changes in turn'][3]).to.equal('−510');
   });
 
+  it('cover recurring price rises, of which the first table has one example', () => {
+    const proposal = 'proposals: [{ name: raise, at: 1d, every: 2mo, prices: 102%, appeal: 5 }]';
+    const text = withCosts(withTariffs())
+      .replace('  tariffs:', '')
+      .replace(/governance: .*/, `governance: { ${proposal} }`);
+    const { atTodaysUse, outlook } = clusterFor(text);
+    expect(atTodaysUse.notes.join()).to.contain('an example from one simulation');
+    expect(cellsOf(outlook)['All changes in turn'][3]).to.match(/^\d+ to \d+$|^\d+$/);
+  });
+
   it('say that a tariff without a vote breaks the limit on rises', () => {
     const { outlook } = clusterFor(COOPERATIVE.replace(/governance: .*/, ''));
     expect(outlook.rows.map(({ cells }) => cells[0])).to.deep.equal(['10 of 10', '0 of 10']);
