@@ -31,7 +31,9 @@ export function tabulateGrid(
   [down, across]: readonly Factor[],
 ): Table[] {
   const [first, ...later] = down.levels.map(({ label }) => label);
-  const names = ['', first, ...later, '', ...later.map((label) => `${label} − ${first}`)];
+  const hasDifferences = analysis.variants.some(({ differences }) => differences[metric.name]);
+  const differenceNames = hasDifferences ? ['', ...later.map((label) => `${label} − ${first}`)] : [];
+  const names = ['', first, ...later, ...differenceNames];
   const columns = across.levels.map(({ value, label }) => {
     const indexes = [...variants.keys()].filter((i) => valueOf(variants[i], across.path) === value);
     const means = indexes.map((i) => formatMeasure(analysis.variants[i], metric.name));

@@ -3,6 +3,7 @@ import type { Analysis } from '../../sim/study/analysis.ts';
 import { isDecision, isWelfare, withDecisionsBeforeWelfare } from '../../sim/study/decision-metrics.ts';
 import { companionOf, labelOf, type Metric } from '../../sim/study/metric.ts';
 import { reportStudy, type StudyOutcome, type StudyReport } from '../../sim/study/report.ts';
+import { isJudgedByGoal } from '../../sim/study/sizing.ts';
 import { isLargeDesign, type Variant } from '../../sim/study/variant.ts';
 import { describeWarnings } from '../../sim/study/warnings.ts';
 import { hasMemberRows } from '../../sim/scenario/aggregate/resolved-members.ts';
@@ -55,17 +56,18 @@ export function printStudy(study: StudyOutcome, analysis: Analysis, words: reado
   const tabulate = isSummary
     ? designReport
     : ([singleReport, pairReport][variants.length - 1] ?? multiReport);
+  const compared = withoutFleetDifferences(analysis);
   const [tables, legend] =
     grid === undefined
-      ? tabulate(analysis, shown, shifts.markOf, variants)
-      : gridReport(analysis, shown, shifts.markOf, variants, grid);
+      ? tabulate(compared, shown, shifts.markOf, variants)
+      : gridReport(compared, shown, shifts.markOf, variants, grid);
   for (const { title, rows } of tables) {
     if (title !== undefined) printLine(title);
     for (const line of alignColumns(rows, COLUMNS)) console.log(line);
     printLine();
   }
   const cells = tables.flatMap(({ rows }) => rows.flat());
-  const notes = isSummary ? [] : explainNotation(cells, analysis, shown);
+  const notes = isSummary ? [] : explainNotation(cells, compared, shown);
   if (shown.some(({ name }) => name.endsWith('adopted first, %')))
     notes.unshift('“adopted first” means that the current tariff stays');
   if (shown.some(isByIncome)) notes.unshift(`“poorest” and “richest”: ${explainStudyIncomes(report)}`);
@@ -75,6 +77,16 @@ export function printStudy(study: StudyOutcome, analysis: Analysis, words: reado
   // study.json embeds the first scenario, and the report of any table can show a group of one.
   if (holdsPersonalRows(variants[0].scenario) || variants.some(({ scenario }) => hasMemberRows(scenario)))
     printLine(`privacy  ${PERSONAL_DATA}`);
+}
+
+function withoutFleetDifferences(analysis: Analysis): Analysis {
+  const judged = analysis.metrics.filter((metric) => isJudgedByGoal(analysis.sizing, metric));
+  const blank = Object.fromEntries(judged.map(({ name }) => [name, null]));
+  const variants = analysis.variants.map((one) => ({
+    ...one,
+    differences: { ...one.differences, ...blank },
+  }));
+  return { ...analysis, variants };
 }
 
 /** Returns the two settings of a study that prints as a grid. Letters replace their long values. */
@@ -118,7 +130,7 @@ function printOpening(report: StudyReport, analysis: Analysis, grid?: readonly F
 function explainNotation(cells: readonly string[], analysis: Analysis, shown: readonly Metric[]): string[] {
   const { familySize, selected, metrics, variants } = analysis;
   const notes: string[] = [];
-  if (familySize > 0) {
+  if (familySize > 0 && variants.some(({ differences }) => shown.some(({ name }) => differences[name]))) {
     const hint = selected.length === 0 && metrics.length > 1 ? '; --metrics narrows the family' : '';
     notes.push(
       `* significant at 5 % after Holm's correction for ${counted(familySize, 'paired test')}${hint}`,
@@ -294,7 +306,7 @@ function sideBySide(
     ...metrics.flatMap(({ name }) => formatMeasure(variant, name)),
   ]);
   const differences = variants.flatMap(({ base, differences }, i) => {
-    if (base === i) return [];
+    if (base === i || metrics.every(({ name }) => differences[name] === null)) return [];
     const cells = metrics.flatMap((metric) => {
       const [size, interval] = formatDifference(differences[metric.name]);
       return [size, interval + markOf(metric, i)];
@@ -302,7 +314,7 @@ function sideBySide(
     return [[`${labels[i]} − ${labels[base]}`, ...cells]];
   });
   // A metric's two cells become one, so that its name can span both.
-  const body = [...means, [''], ...differences];
+  const body = [...means, ...(differences.length === 0 ? [] : [[''], ...differences])];
   const widths = metrics.map((_, j) =>
     body.reduce((most, row) => Math.max(most, row[2 * j + 2]?.length ?? 0), 0),
   );

@@ -1,10 +1,9 @@
-/** The lines below a study's tables, which say what could make its figures misleading. */
-import { monthOf, startOfMonth } from '../../core/economy/billing/calendar.ts';
-import { WALL_EPOCH_US } from '../../sim/base/clocks.ts';
+/** The lines below a study's tables, which say what its figures cover. */
 import { describeExpectations, listUnchecked } from '../../sim/run/expectations.ts';
 import type { Analysis } from '../../sim/study/analysis.ts';
 import { describeChosenTimes } from '../../sim/study/common-times.ts';
 import { countChangedDecisions } from '../../sim/study/decision-hashes.ts';
+import { findMissedMonthEndUs } from '../../sim/study/partial-month.ts';
 import type { Precision } from '../../sim/study/precision.ts';
 import type { StudyOutcome } from '../../sim/study/report.ts';
 import { columnOf, type CompactResult } from '../../sim/study/results.ts';
@@ -97,19 +96,11 @@ function describeEqualOutcomes({ variants, results }: StudyOutcome, analysis: An
   return [`${names}: no outcome differs under any seed.${hint}`];
 }
 
-/** Warns if the run ends mid-month. Users pay early in a month and operators spend late, so that skews money metrics. */
-function describePartialMonth({
-  aggregate,
-  clusters,
-  parameters,
-  durationUs,
-}: Variant['scenario']): string[] {
-  if (aggregate !== undefined || clusters.every(({ economy }) => economy === undefined)) return [];
-  const month = monthOf(parameters, WALL_EPOCH_US + durationUs - 1);
-  const [fromUs, untilUs] = [month, month + 1].map((one) => startOfMonth(parameters, one) - WALL_EPOCH_US);
-  if (untilUs - durationUs < (untilUs - fromUs) / 10) return [];
+function describePartialMonth(scenario: Variant['scenario']): string[] {
+  const endUs = findMissedMonthEndUs(scenario);
+  if (endUs === undefined) return [];
   return [
-    `The last month is incomplete, which skews “pay” and “costs covered”. It would end at ${Math.floor(untilUs / 1_000_000)} s.`,
+    `The last month is incomplete, so “pay” and “costs covered” have no value. To measure them, set "duration: ${Math.floor(endUs / 1_000_000)}s".`,
   ];
 }
 

@@ -142,6 +142,11 @@ export function isObjectiveShare({ name }: Pick<Metric, 'name'>): boolean {
   return name.endsWith(SHARES[1]);
 }
 
+/** A fleet is judged against the goal. Showing whether it differs significantly from the smallest one would only mislead. */
+export function isJudgedByGoal(sizing: Sizing | undefined, metric: Metric): boolean {
+  return sizing !== undefined && isObjectiveShare(metric);
+}
+
 function listScopes(metrics: readonly Pick<Metric, 'name'>[]): string[] {
   return [...new Set(metrics.filter(isObjectiveShare).map(({ name }) => scopeOf(name)))];
 }

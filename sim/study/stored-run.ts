@@ -9,6 +9,7 @@ import { storedAggregateRun } from './aggregate-run.ts';
 import { hashDecisions, type DecisionHashes } from './decision-hashes.ts';
 import { measureRun } from './measures.ts';
 import type { Measurement } from './metric.ts';
+import { withoutPartialMonth } from './partial-month.ts';
 import { RowSpool } from './row-spool.ts';
 import type { RunTable } from './run-table.ts';
 
@@ -95,7 +96,7 @@ export function storedRunOf(record: RunRecord, spool = new RowSpool()): StoredRu
     ...(summary.verdict === 'violated' && { violations: countViolations(summary)! }),
     reason: summary.reasons[0] ?? '',
     warnings: [...listNotes(scenario), ...(summary.typedWarnings ?? [])],
-    measurements: measureRun(summary),
+    measurements: withoutPartialMonth(scenario, measureRun(summary)),
     ...(decided && { decided }),
     tables: TABLES.map(({ name, rows }) => spool.finish(name, rows(record))),
   };

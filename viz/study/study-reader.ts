@@ -5,7 +5,7 @@ import { hasMemberRows } from '../../sim/scenario/aggregate/resolved-members.ts'
 import { describePieces } from '../../sim/base/stream-pieces.ts';
 import type { ResolvedScenario } from '../../sim/scenario/resolved.ts';
 import type { StudyReport } from '../../sim/study/report.ts';
-import { isObjectiveShare } from '../../sim/study/sizing.ts';
+import { isJudgedByGoal } from '../../sim/study/sizing.ts';
 import type { Estimate } from '../../sim/study/statistics.ts';
 import { readStudy, type StudyFile } from '../../sim/study/study-folder.ts';
 import { meanPerRun } from '../../sim/study/totals.ts';
@@ -100,9 +100,8 @@ export async function describeResults(
   const bases = findBaselines(shown);
   const variants = shown.map((variant, i): VariantData => {
     const { measures, differences, isInvalid } = variant;
-    // A fleet is judged against the goal. Whether it differs significantly from the smallest one would only mislead.
     const effects = study.metrics.map((metric) =>
-      study.sizing !== undefined && isObjectiveShare(metric) ? null : (differences?.[metric.name] ?? null),
+      isJudgedByGoal(study.sizing, metric) ? null : (differences?.[metric.name] ?? null),
     );
     return {
       label: labelVariant(variant, factors, renames) + (isInvalid ? ' (invalid)' : ''),

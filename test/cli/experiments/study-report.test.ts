@@ -262,7 +262,7 @@ describe('the caveats in a study report', () => {
       textOf(partsOf({ messages: 7 }), [
         { name: '', settings: {}, scenario: { ...paid, durationUs: seconds * 1e6 } },
       ]);
-    expect(textAt(400)).to.match(/is incomplete.* end at\s+488\s+s/);
+    expect(textAt(400)).to.match(/is incomplete.* "duration:\s+488s"/);
     expect(textAt(388)).not.to.contain('is incomplete');
   });
 
