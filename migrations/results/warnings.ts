@@ -20,7 +20,7 @@ const WORDINGS: readonly (readonly [RegExp, WarningType, kind: string])[] = [
   [/^profile .* is an estimate: /, 'note', 'estimate'],
 ];
 
-export function upgradeWarning(text: string): Warning {
+function upgradeWarning(text: string): Warning {
   const [, type = 'note', kind = 'other'] = WORDINGS.find(([wording]) => wording.test(text)) ?? [];
   const advice = kind === 'too-short' ? parseAdvice(text) : undefined;
   return { type, kind, text, ...(advice && { advice }) };

@@ -137,14 +137,14 @@ describe('studies on the command line', function () {
     const line =
       'sweep co-op.yaml --set governance.proposals.0.prices=110%..130%:20% --seeds 1..2 --jobs 1 --out v';
     const { stdout } = watershed(line);
-    expect(stdout).to.match(/warning: prices=130% \(2 of 2 runs\): france, raise[^]*means with/);
+    expect(stdout).to.match(/result: prices=130% \(2 of 2 runs\): france, raise[^]*means with/);
     expect(watershed(line).stdout).to.equal(stdout);
     const refusals = readStudy(join(folder, 'v')).variants.map(({ warnings }) =>
       warnings!.filter(({ text }) => text.startsWith('france, raise')).map(({ runs }) => runs),
     );
     expect(refusals).to.deep.equal([[], [2]]);
     const path = join(folder, 'v');
-    expect((await readStudyData(path, readStudy(path), VIEW_LIMITS)).warnings[0]).to.contain(
+    expect((await readStudyData(path, readStudy(path), VIEW_LIMITS)).warnings[0].text).to.contain(
       '130% (2 of 2 runs)',
     );
     expect(read('v/warnings.csv').match(/130%,"france, raise/g)).to.have.length(2);

@@ -80,7 +80,7 @@ describe('watershed profile --gpu', function () {
     const study = await watershed(
       'sweep mine.yaml --set users.0.people=1,2 --seeds 1..2 --jobs 1 --out study',
     );
-    expect(study.text).to.include('warning: every run: profile server is an estimate');
+    expect(study.text).to.include('note: every run: profile server is an estimate');
     const monthly = SCENARIO.replace('80s', '1mo\nfidelity: aggregate').replace('think: 0s', 'rate: 1/min');
     writeFileSync(join(folder, 'monthly.yaml'), monthly);
     expect((await watershed('run monthly.yaml')).text).to.include('profile server is an estimate');
