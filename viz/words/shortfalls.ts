@@ -35,7 +35,9 @@ export function findShortfall(run: JudgedRun): Shortfall | undefined {
   const invalid = typedWarnings.find(({ type }) => type === 'invalid');
   if (invalid !== undefined)
     return { matter: 'invalid', predicate: 'gave invalid figures', reason: invalid.text };
-  // Without an invalid warning, the run was stopped early or not checked, and its figures are right.
+  if (verdict === 'unknown' && typedWarnings.some(({ kind, text }) => kind === 'loss' && text === reason))
+    return { matter: 'loss', predicate: 'got no verdict', reason };
+  // Otherwise, the run was stopped early or not checked, and its figures are right.
   if (verdict === 'unknown') return { matter: 'setup', isMinor: true, predicate: 'got no verdict', reason };
   return { matter: 'expectation', predicate: PREDICATES[verdict], reason };
 }

@@ -46,7 +46,7 @@ pods:
 faults: [{ at: 20s, damage: { nodes: [france/pods-1, france/pods-2], chunks: 0%, keys: 100% } }]
 `),
     );
-    expect(simulation.verdict()).to.deep.equal({ verdict: 'pass', reasons: [] });
+    expect(simulation.verdictOfChecks()).to.deep.equal({ verdict: 'pass', reasons: [] });
     const partial = simulation.world.podOwners.requests.filter(
       ({ found, transfer }) => found.length > 0 && transfer?.reply?.listed,
     );

@@ -28,7 +28,7 @@ describe('governance generators', function () {
       const scenario = copies.find((one) => forkOf(one)?.faults.some(({ kind }) => kind === loss))!;
       const simulation = simulate(underSchedule(scenario, { ...forkOf(scenario)!, malice: [] }));
       const { world, checker } = simulation;
-      expect(simulation.verdict().reasons).to.deep.equal([]);
+      expect(simulation.verdictOfChecks().reasons).to.deep.equal([]);
       expect('decision-contested' in checker.witnesses(world)).to.equal(isForked);
       const heads = world.machines.flatMap((machine) => decisionsOf(machine)?.archive.chain.head ?? []);
       expect(new Set(heads).size).to.equal(1);

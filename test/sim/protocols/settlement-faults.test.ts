@@ -31,7 +31,7 @@ parameters: { billingDay: 30s, billingMonth: 30s, debtDue: 15s, debtNotice: 15s 
 ${rest}
 `;
   const simulation = simulate(loadScenarioText(text, 'trade.yaml'));
-  expect(simulation.verdict()).to.deep.equal({ verdict: 'pass', reasons: [] });
+  expect(simulation.verdictOfChecks()).to.deep.equal({ verdict: 'pass', reasons: [] });
   return simulation;
 }
 

@@ -38,7 +38,10 @@ export function drawVerdict(store: Store, name: string): HTMLElement[] {
     ...(summary.fast?.omits ?? []).map((omission) => paragraphOf(`Fast mode omitted ${omission}.`)),
     ...[...(summary.warnings ?? []), ...describePieces(summary)].map((text) => paragraphOf(text)),
     // `reasons` starts with the violations, which are listed below.
-    ...(summary.reasons ?? []).slice(violations.length).map((reason) => paragraphOf(reason)),
+    ...(summary.reasons ?? [])
+      .slice(violations.length)
+      .filter((reason) => summary.warnings?.includes(reason) !== true)
+      .map((reason) => paragraphOf(reason)),
     listOf([
       ...(violations.length === 0 ? [] : [headingOf('First violations', violations.length)]),
       ...violations.map(drawEvent),

@@ -1,3 +1,4 @@
+import type { Warning, WarningType } from '../../../sim/base/warnings.ts';
 import { ServerUnreachable } from '../source/source.ts';
 import { element } from '../elements.ts';
 import { chooseInitialTime } from '../initial-time.ts';
@@ -23,7 +24,7 @@ export async function drawOverview(store: Store, root: HTMLElement): Promise<voi
         ),
       ]);
     panel.replaceChildren(
-      element('dl', '', ...items, ...(store.summary?.warnings ?? []).flatMap(drawWarning)),
+      element('dl', '', ...items, ...(store.summary?.typedWarnings ?? []).flatMap(drawWarning)),
     );
     panel.hidden = items.length === 0;
     markLinks();
@@ -46,9 +47,15 @@ export async function drawOverview(store: Store, root: HTMLElement): Promise<voi
   }
 }
 
-function drawWarning(text: string): HTMLElement[] {
+const WARNING_LABELS: Readonly<Record<WarningType, string>> = {
+  note: 'Note',
+  result: 'Found',
+  invalid: 'Invalid',
+};
+
+function drawWarning({ type, text }: Warning): HTMLElement[] {
   const sentence = `${text[0].toUpperCase()}${text.slice(1).replace(/\.$/, '')}.`;
-  return [element('dt', 'is-warning', 'Warning'), element('dd', '', sentence)];
+  return [element('dt', 'is-warning', WARNING_LABELS[type]), element('dd', '', sentence)];
 }
 
 export function drawPhrase(store: Store, phrase: Phrase): (string | HTMLElement)[] {
