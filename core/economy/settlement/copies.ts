@@ -17,7 +17,7 @@ import {
   type Entry,
 } from '../ledger/settlement-documents.ts';
 import { putBatch, releaseAnswers, writeBatch } from './batches.ts';
-import { isOwnBridge, isOwnLeft, isOwnSigner, otherBridgesOf, reach } from './parties.ts';
+import { isOwnBridge, isOwnLeft, isOwnRecorder, isOwnSigner, otherBridgesOf, reach } from './parties.ts';
 import {
   batchVersionShape,
   keyOfBatch,
@@ -139,7 +139,7 @@ function isAuthentic(
   from: Peer,
 ): boolean {
   const { pure } = step.node;
-  if (signature === null) return isOwnBridge(step, from);
+  if (signature === null) return isOwnRecorder(step, from);
   if (!pure.verify(signature.bridge, nameOf(pure, 'crossings', batch), signature.signature)) return false;
   if (isOwnBridge(step, from) || signature.bridge === from) return true;
   // A former bridge's key may be stolen, so it counts only until the second statement after its time.

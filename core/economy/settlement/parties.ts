@@ -99,6 +99,17 @@ export function isOwnSigner(step: SettlementStep, bridge: Peer, wallUs: number):
   );
 }
 
+/**
+ * Returns true for a bridge that may record this cluster's entries. The cluster record drops a leaving bridge at once, but
+ * the bridge finishes its open answers for up to `drainUs`. A removed bridge gets no such time, because its key may be stolen.
+ */
+export function isOwnRecorder(step: SettlementStep, bridge: Peer): boolean {
+  const drainStartUs = step.now.wallUs - step.node.config.parameters.drainUs;
+  return (
+    isOwnBridge(step, bridge) || (isOwnSigner(step, bridge, drainStartUs) && !isRemovedBridge(step, bridge))
+  );
+}
+
 /** Returns true for a bridge that this cluster has removed. The record lists it until operators sign a new one. */
 export function isRemovedBridge({ node }: SettlementStep, bridge: Peer): boolean {
   return isRemoved(node.config.genesis, bridge);

@@ -53,6 +53,7 @@ import {
 import {
   counterpartyOf,
   isOwnBridge,
+  isOwnRecorder,
   isParty,
   isPeered,
   listConnected,
@@ -101,16 +102,20 @@ const STEP_US = SECOND_US;
 const ROUND_US = 20 * SECOND_US;
 
 /** Returns the account that a message concerns. If the sender is not entitled, counts a refusal and returns null. */
-function findAccountState(step: SettlementStep, account: Account, { from }: Envelope): AccountState | null {
+function findAccountState(
+  step: SettlementStep,
+  account: Account,
+  { from }: Envelope,
+  isOwn = isOwnBridge(step, from),
+): AccountState | null {
   const { node } = step;
   const { left, right } = account;
   const { own, held } = node.bridge?.agreements ?? { own: '', held: new Map() as Agreements['held'] };
   const agreement = held.get(left === own ? right : left);
   if (![left, right].includes(own) || left > right || agreement === undefined)
     countRefusal(node, REFUSAL_MISPLACED);
-  else if (!isParty(step, account, from)) countRefusal(node, REFUSAL_UNPEERED);
-  else if (isOwnBridge(step, from) || mayPartnerName(step, account, agreement))
-    return openAccount(step, account);
+  else if (!isOwn && !isParty(step, account, from)) countRefusal(node, REFUSAL_UNPEERED);
+  else if (isOwn || mayPartnerName(step, account, agreement)) return openAccount(step, account);
   else countRefusal(node, REFUSAL_MISPLACED);
   return null;
 }
@@ -157,7 +162,8 @@ export const settlement: Feature<Settlement, SettlementRecord> = {
       costUs: 200,
       sentBy: 'anybody',
       on(step, copy: BatchCopy, envelope) {
-        const held = findAccountState(step, copy.batch.account, envelope);
+        const isFromOwn = copy.signature === null ? isOwnRecorder : isOwnBridge;
+        const held = findAccountState(step, copy.batch.account, envelope, isFromOwn(step, envelope.from));
         if (held !== null) onBatchCopy(step, held, copy, envelope.from);
       },
     },

@@ -1,7 +1,9 @@
 import { expect } from 'chai';
 import { nameOf } from '../../../../core/economy/ledger/names.ts';
+import { ENTRIES } from '../../../../core/economy/settlement/copies.ts';
 import { hashItems } from '../../../../core/economy/settlement/state.ts';
 import { KEPT_STATEMENTS } from '../../../../core/economy/settlement/unsettled.ts';
+import { envelopeOf } from '../../../support/rig.ts';
 import { REQUEST_MICROS, TradingClusters } from './trading-clusters.ts';
 
 describe('statements of a bridge that the cluster record has dropped', () => {
@@ -139,4 +141,25 @@ describe('statements of a bridge that the cluster record has dropped', () => {
         expect(trade.statements(heir, partner)).to.have.length(2);
       });
     });
+});
+
+describe('entries from a bridge that the cluster record has dropped', () => {
+  /** Returns true if the remaining bridge stores a new batch from a bridge that was dropped this long ago. */
+  function isStoredAfter(droppedForUs: number): boolean {
+    const trade = new TradingClusters(['france', 'spain']);
+    const { rig } = trade;
+    trade.months(0.2);
+    const [dropped, heir] = trade.bridgesOf('france', 'spain') as [string, string];
+    const wallUs = rig.nowUs + rig.wallOffsetUs;
+    trade.keepOnly('france', heir, { untilWallUs: wallUs - droppedForUs });
+    const { account, batches } = trade.held(heir, 'spain')!;
+    const entries = [{ id: 'late', isLeft: true, micros: REQUEST_MICROS, wallUs }];
+    const copy = { batch: { account, name: 'last', entries }, signature: null };
+    rig.deliver(envelopeOf(ENTRIES, rig.peer(dropped), rig.peer(heir), copy));
+    return [...batches.values()].some(({ name }) => name === 'last');
+  }
+
+  it('are stored while it may be finishing its open answers, and refused afterwards', () => {
+    expect([isStoredAfter(50e6), isStoredAfter(70e6)]).to.deep.equal([true, false]);
+  });
 });
