@@ -37,9 +37,13 @@ describe('the report of a run', () => {
     const scenario = { ...withFaults(), about: '' };
     const { world, checker } = simulate(scenario);
     const summary = summarize(world, 'violated', ['too few answers'], 1, checker);
-    const lines = print({ ...summary, warnings: ['the profile is estimated'] }, scenario, false);
+    const lines = print(
+      { ...summary, typedWarnings: [{ type: 'note', kind: 'estimate', text: 'the profile is estimated' }] },
+      scenario,
+      false,
+    );
     expect(lines.slice(3).join('\n')).to.match(
-      /^verdict {2}violated +\(the run missed an expectation\)\n +· too few answers\nchecks .*\nwarning {2}the profile is estimated\n\nRequests /,
+      /^verdict {2}violated +\(the run missed an expectation\)\n +· too few answers\nchecks .*\nnote {5}the profile is estimated\n\nRequests /,
     );
     expect(lines.at(-1)).to.include('The verdict is "violated"');
     expect(print({ ...summary, verdict: 'pass', reasons: [] }, scenario, false).at(-1)).to.match(/^view /);
