@@ -121,17 +121,16 @@ export function showAggregatePair(root: HTMLElement, pair: AggregatePair): void 
       : [[name, ...cells, a === null || b === null ? '' : markShift(shift, formatSigned(b - a))]];
   });
   const isMarked = rows.some((row) => row[3].endsWith(SHIFT_MARK));
+  const title = withShiftLegend(`Metrics that differ: ${rows.length}`, isMarked);
+  const table = tableOf(title, ['Metric', 'A', 'B', 'B − A'], rows);
+  table.classList.add('pair-metrics');
   const changes = settings.map(({ setting, a, b }) => [setting, a ?? '–', b ?? '–']);
   root.append(
     sectionOf(
       'metrics',
       'Differences',
       tableOf(`Settings that differ: ${changes.length}`, ['Setting', 'A', 'B'], changes),
-      tableOf(
-        withShiftLegend(`Metrics that differ: ${rows.length}`, isMarked),
-        ['Metric', 'A', 'B', 'B − A'],
-        rows,
-      ),
+      table,
     ),
   );
 }
