@@ -157,6 +157,17 @@ export function lastRevocation({ withdrawals }: Pick<ConsentLog, 'withdrawals'>)
   return withdrawals.find(({ target }) => target === WITHDRAW_ALL)?.wallUs ?? 0;
 }
 
+/** Returns the owner's advance consents that have neither expired nor been withdrawn. */
+export function listPatternsInForce(pure: Pure, log: ConsentLog, wallUs: number): Pattern[] {
+  return log.patterns.filter(
+    ({ terms }) =>
+      terms.untilWallUs > wallUs &&
+      [0, terms.number].includes(lastRevocation(log)) &&
+      terms.wallUs > (log.all?.wallUs ?? 0) &&
+      !log.withdrawals.some(({ target }) => target === patternHash(pure, terms)),
+  );
+}
+
 /** Returns a timestamp for a new authorisation that is after the last withdrawal, even if the clock is behind. */
 export function timeAfterWithdrawal({ all }: Pick<ConsentLog, 'all'>, wallUs: number): number {
   return Math.max(wallUs, (all?.wallUs ?? 0) + 1);

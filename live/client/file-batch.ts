@@ -50,6 +50,8 @@ export interface BatchProgress {
   readonly totalFiles: number;
   readonly bytes: number;
   readonly totalBytes: number;
+  /** What `files` counts, in the singular. Default: `file`. */
+  readonly noun?: string;
 }
 
 /** The paths of the files, by outcome. */

@@ -107,12 +107,6 @@ export class FolderUpload {
     return outcome;
   }
 
-  /** Returns the numbers of the pods that `store` would compare with or write to. */
-  async findTargets(path: string): Promise<number[]> {
-    const key = pathKeyOf(path);
-    return this.byPath.get(key)?.map(({ number }) => number) ?? [await this.choosePod(key)];
-  }
-
   /** Replaces exactly the versions that the conflict describes. */
   async replace({ local, pods }: Conflict, options: TransferOptions): Promise<FileOutcome> {
     if (pods.length > 1)

@@ -4,6 +4,7 @@ import {
   transferFiles,
   type BatchFile,
   type BatchOptions,
+  type BatchProgress,
   type BatchResult,
   type FileOutcome,
 } from './file-batch.ts';
@@ -60,8 +61,8 @@ export function temporaryGap(path: string, detail: string): Gap {
   return { path, error: GatewayRefused.temporarily('INCOMPLETE', detail) };
 }
 
-export function gapsOf({ failed, remaining, stoppedBy }: BatchResult): Gap[] {
-  const path = counted(remaining, 'remaining file');
+export function gapsOf({ failed, remaining, stoppedBy }: BatchResult, noun = 'remaining file'): Gap[] {
+  const path = counted(remaining, noun);
   return stoppedBy === null ? failed : [{ path, error: stoppedBy }, ...failed];
 }
 
@@ -196,9 +197,16 @@ export async function deleteLibrary(
     return 'replaced';
   }
 
-  const result = await transferFiles([...living, ...unconfirmed], remove, options);
-  records.markDeleted(certificates);
+  const result = await transferFiles(living, remove, options);
   const gaps = [...library.gaps, ...gapsOf(result)];
+  // These files are already gone, so they are counted separately.
+  if (result.stoppedBy === null) {
+    const onProgress = (progress: BatchProgress): void =>
+      options.onProgress({ ...progress, noun: 'earlier deletion' });
+    const repeated = await transferFiles(unconfirmed, remove, { ...options, onProgress });
+    gaps.push(...gapsOf(repeated, 'unconfirmed earlier deletion'));
+  }
+  records.markDeleted(certificates);
   for (const host of awaited) gaps.push(temporaryGap(host, 'this host has not confirmed the deletion yet'));
   const added = gaps.length === 0 ? await findAdded(owner, records, library) : [];
   return {

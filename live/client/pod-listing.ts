@@ -47,6 +47,8 @@ export interface ListedPod extends KnownPod {
   readonly vector: Vector;
   /** Present if only one answering host has a current version that is not known to be damaged or unreadable. */
   readonly isFragile?: true;
+  /** Present if a host knows of a consent in force that lets somebody else read the pod. */
+  readonly isShared?: true;
 }
 
 /** What the hosts report about one version. The flags are true if they hold on any host. */
@@ -80,6 +82,7 @@ export class PodListing {
   private readonly checks: Map<string, Promise<boolean>>;
   private readonly known = new Map<number, KnownPod>();
   private readonly reports = new Map<number, VersionReport[]>();
+  private readonly shared = new Set<number>();
   private pageCount = 0;
 
   /** @param checks a cache of signature checks, because every host lists the same documents */
@@ -96,6 +99,7 @@ export class PodListing {
     const page = this.pageCount++;
     for (const entry of pods) {
       if (entry.deletion === '') this.erased.add(entry.number);
+      if (entry.isShared === true) this.shared.add(entry.number);
       this.addVersions(entry, page, isQuarantined === true);
     }
     for (const pod of await Promise.all(pods.map((entry) => this.verify(entry)))) {
@@ -176,6 +180,7 @@ export class PodListing {
       ...(file && { file }),
       ...(isEmpty && { contents: silent.length === 0 ? 'none' : 'unknown' }),
       ...(isFragile && { isFragile }),
+      ...(this.shared.has(number) && { isShared: true }),
       state,
       versions,
       vector: contextAfterRead(ids, writes, mayBeStale),

@@ -179,6 +179,7 @@ export interface PodListEntry {
   readonly policy: unknown;
   readonly deletion: string | null;
   readonly versions: readonly PodListVersion[];
+  readonly isShared?: true;
 }
 interface PodListVersion {
   readonly wallUs: number;

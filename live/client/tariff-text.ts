@@ -157,6 +157,9 @@ export function describeTariff(tariff: Prices): string[] {
     `${formatAmount(fixedMicros, currency)} a month`,
     `${groupDigits(String(lifelineRequests))} answers a day are free`,
     ...(priced.length === 0 ? ['further answers cost nothing extra'] : priced),
+    ...(priced.length > 1
+      ? ["these limits count only the tokens beyond those that an account's fee includes"]
+      : []),
     ...(storageMicros === null
       ? []
       : [`${formatAmount(storageMicros, currency)} for a thousand MiB-hours of pod storage`]),

@@ -9,12 +9,13 @@ import {
   type BatchResult,
   type FileOutcome,
 } from '../client/file-batch.ts';
-import { cleanPath, cleanPathsFirst, pathOf } from '../client/file-paths.ts';
+import { cleanPath, cleanPathsFirst, pathKeyOf, pathOf } from '../client/file-paths.ts';
 import { FolderUpload, type Conflict, type LocalFile, type UploadPlan } from '../client/folder-upload.ts';
+import { groupByPath, type FilePod } from '../client/pod-library.ts';
 import type { PodOwner } from '../client/pod-owner.ts';
 import type { TransferOptions } from '../client/pod-responses.ts';
+import { showConflicts } from './conflicts.ts';
 import {
-  button,
   element,
   field,
   fileButton,
@@ -31,7 +32,7 @@ import type { Session } from './session.ts';
 import type { Tasks } from './tasks.ts';
 import { withBatchProgress } from './transfers.ts';
 import { checkSize, MAX_FILE_BYTES } from './uploads.ts';
-import { describeError, describeRegion, describeVersion } from './wording.ts';
+import { describeError, describeRegion } from './wording.ts';
 import { formatBytes, counted } from '../../formats/quantity-text.ts';
 
 /** More than encryption adds to the largest file. */
@@ -94,11 +95,15 @@ function policyFor(home: string, place: string): DataLocationPolicy {
   };
 }
 
+/** The batches that have conflicts. */
+const undecided = new Set<Batch>();
+
 /** One choice of files, with the member's decisions about its conflicts. */
 class Batch {
   private readonly session: Session;
   private readonly tasks: Tasks;
   private readonly plan: UploadPlan;
+  private readonly box = element('div', { className: 'task' });
   private conflicts: readonly Conflict[] = [];
 
   constructor(session: Session, tasks: Tasks, plan: UploadPlan) {
@@ -117,16 +122,16 @@ class Batch {
     return new FolderUpload(this.session.owner, this.session.files.library, this.plan);
   }
 
-  /** Lists the pods that the upload would use, as another device may have changed them. A change can lead to further pods. */
-  private async refreshTargets(files: readonly LocalFile[]): Promise<void> {
-    const fresh = new Set<number>();
-    for (;;) {
-      const upload = this.createUpload();
-      const targets = await Promise.all(files.map(({ path }) => upload.findTargets(path)));
-      const numbers = targets.flat().filter((number) => !fresh.has(number));
-      if (numbers.length === 0 || (await this.session.files.refresh(numbers))) return;
-      for (const number of numbers) fresh.add(number);
-    }
+  /** Lists the files with these paths again. Only a whole listing shows that a name is free, because a rename keeps the pod. */
+  private async refreshTargets(targets: readonly BatchFile[]): Promise<void> {
+    const { files } = this.session;
+    const findNumbers = (): number[] | undefined => {
+      const stored = groupByPath(files.library.pods);
+      const found = targets.map(({ path }) => stored.get(pathKeyOf(path)) ?? []);
+      return found.some((pods) => pods.length === 0) ? undefined : found.flat().map(({ number }) => number);
+    };
+    const isWhole = await files.refresh(findNumbers());
+    if (!isWhole && findNumbers() === undefined) await files.refresh();
   }
 
   private async send<Item extends BatchFile>(
@@ -140,45 +145,31 @@ class Batch {
     await this.session.files.tryRefresh(
       hasFailed ? undefined : Array.from(upload.written.values(), ({ number }) => number),
     );
-    const isOpen = ({ path }: Conflict): boolean => !upload.written.has(path) && !upload.keptAs.has(path);
-    this.conflicts = this.conflicts.filter(isOpen).concat(upload.conflicts);
+    const { identical, different } = result;
+    const settled = new Set([...upload.written.keys(), ...upload.keptAs.keys(), ...identical, ...different]);
+    for (const other of undecided) if (other !== this) other.settle(settled);
+    this.settle(settled, upload.conflicts);
     if (this.session.files.failure === null) upload.noteRaces(this.session.files.library, result);
-    return stack(
-      ...describeResult(result, upload, items.length === 1),
-      this.conflicts.length > 0 && this.showConflicts(),
-    );
+    return stack(...describeResult(result, upload, items.length === 1));
   }
 
-  private showConflicts(): HTMLElement {
-    const { conflicts } = this;
-    const offer = (chosen: readonly Conflict[], keep: string, replace: string): HTMLElement =>
-      element(
-        'div',
-        { className: 'buttons' },
-        button(keep, () => this.keepBoth(chosen)),
-        element('button', { className: 'danger', onclick: () => this.replace(chosen) }, replace),
-      );
-    const showConflict = (conflict: Conflict): HTMLElement => {
-      const { path, local, stored } = conflict;
-      return element(
-        'div',
-        { className: 'conflict', role: 'group', ariaLabel: path },
-        element('strong', {}, path),
-        ...stored.map((one) =>
-          note(`Stored: ${describeVersion(one)}${one.modifiedMs > local.modifiedMs ? ' (newer)' : ''}`),
-        ),
-        note(`On this device: ${describeVersion(local)}`),
-        offer([conflict], 'Keep both', 'Replace'),
-      );
-    };
-    return stack(
-      paragraph('Not uploaded, because a different file is stored under the same name:'),
-      conflicts.length > 1 && offer(conflicts, 'Keep both for all', 'Replace all'),
-      paged(conflicts, showConflict),
-    );
+  /** Removes the conflicts of these files, adds new ones, and draws the result. */
+  private settle(paths: ReadonlySet<string>, added: readonly Conflict[] = []): void {
+    this.conflicts = this.conflicts.filter(({ path }) => !paths.has(path)).concat(added);
+    if (this.conflicts.length === 0) {
+      undecided.delete(this);
+      return this.box.remove();
+    }
+    undecided.add(this);
+    this.box.replaceChildren(showConflicts(this.conflicts, this));
+    if (this.box.parentNode === null) this.tasks.box.prepend(this.box);
   }
 
-  private keepBoth(chosen: readonly Conflict[]): void {
+  discard(): void {
+    this.settle(new Set(this.conflicts.map(({ path }) => path)));
+  }
+
+  keepBoth(chosen: readonly Conflict[]): void {
     this.tasks.run('write', async (show) => {
       // Only a whole listing shows which names are free.
       await this.session.files.refresh();
@@ -187,18 +178,31 @@ class Batch {
     });
   }
 
-  private replace(chosen: readonly Conflict[]): void {
-    const newer = chosen.filter(({ local, stored }) =>
-      stored.some((one) => one.modifiedMs > local.modifiedMs),
-    );
-    const warning = newer.length > 0 ? ` You would lose ${counted(newer.length, 'newer file')}.` : '';
-    if (!confirm(`Replace ${counted(chosen.length, 'stored file')}?${warning} This cannot be undone.`))
-      return;
-    const upload = this.createUpload();
-    this.tasks.run('write', (show) =>
-      this.send(upload, chosen, (conflict, options) => upload.replace(conflict, options), show),
-    );
+  /** If a stored file has changed since the member saw it, this compares the two files again instead. */
+  replace(chosen: readonly Conflict[]): void {
+    this.tasks.run('write', async (show) => {
+      await this.refreshTargets(chosen);
+      const stored = groupByPath(this.session.files.library.pods);
+      const isAsSeen = ({ path, pods }: Conflict): boolean =>
+        stateOf(pods) === stateOf(stored.get(pathKeyOf(path)) ?? []);
+      const upload = this.createUpload();
+      const act = (conflict: Conflict, options: TransferOptions): Promise<FileOutcome> =>
+        isAsSeen(conflict) ? upload.replace(conflict, options) : upload.store(conflict.local, options);
+      const result = await this.send(upload, chosen, act, show);
+      const changed = counted(upload.conflicts.length, 'stored file');
+      return stack(
+        result,
+        upload.conflicts.length > 0 && problem(`${changed} changed meanwhile. Compare again.`),
+      );
+    });
   }
+}
+
+/** Returns a text that changes if one of the files is written, or starts or stops being shared. */
+function stateOf(pods: readonly FilePod[]): string {
+  return JSON.stringify(
+    pods.map(({ number, versions, isShared }) => [number, versions.map(({ wallUs }) => wallUs), isShared]),
+  );
 }
 
 function describeResult(

@@ -13,6 +13,7 @@ import {
   readReportedAccount,
   type CheckedBill,
   type Difference,
+  type ReportedAccount,
 } from '../client/bill-check.ts';
 import { currencyOf, readBillingInfo } from '../client/ledger-client.ts';
 import { readReceipt } from '../client/receipts.ts';
@@ -45,6 +46,19 @@ const DIFFERENCES: Readonly<Record<Difference['what'], string>> = {
   tokens: 'the tokens differ from your receipt',
   price: 'the price differs from the price list',
 };
+
+interface Transfer {
+  readonly kind: string;
+  readonly wallUs: number;
+  readonly reference: string;
+  readonly micros: number;
+}
+
+/** A refund as `/v1/bill` returns it. `to` is null if the money was paid out. */
+interface Refund extends Omit<Transfer, 'kind'> {
+  readonly from: string;
+  readonly to: string | null;
+}
 
 export function showBill(session: Session): HTMLElement {
   return screen(
@@ -112,6 +126,9 @@ async function loadBill(session: Session, billing: Billing, month: number): Prom
   if (own === null) throw new Error('The totals are too large to compute exactly. Tell your operator.');
   const currency = currencyOf(account);
   const elsewhere = fetched.filter((use) => !isStorageUse(use)).length;
+  const transfers = listTransfers(account, json['refunds'] as Refund[], session.identity.id).filter(
+    ({ wallUs }) => monthOf(billing, wallUs) === month,
+  );
   const exported = (): string =>
     JSON.stringify({
       ...json,
@@ -120,6 +137,7 @@ async function loadBill(session: Session, billing: Billing, month: number): Prom
   return card(
     describeMonth(billing, month),
     ...listCharges(own, currency),
+    ...transfers.map((one) => showTransfer(one, currency)),
     account.incomplete === null
       ? describeCheck(checked, currency)
       : describeIncomplete('bill', account.incomplete),
@@ -142,22 +160,48 @@ function listCharges({ lines, fixedMicros, micros }: Bill, currency: string): HT
       : [
           row(
             label,
-            formatAmount(
+            formatPayable(
               some.reduce((sum, line) => sum + line.micros, 0),
               currency,
             ),
           ),
         ];
   return [
-    row('Monthly fee', formatAmount(fixedMicros, currency)),
+    row('Monthly fee', formatPayable(fixedMicros, currency)),
     ...(included > 0 ? [note(`The fee has covered ${counted(included, 'token')}.`)] : []),
     ...charge(counted(answers.length, 'answer'), answers),
     ...charge(
       'File storage',
       lines.filter(({ use }) => isStorageUse(use)),
     ),
-    row('Total', formatAmount(micros, currency), 'total'),
+    row('Total', formatPayable(micros, currency), 'total'),
+    ...(micros % minorUnitOf(currency) === 0
+      ? []
+      : [note('Fractions of the smallest coin are carried over. “Every item” has the exact prices.')]),
   ];
+}
+
+/** Returns the money that was paid into or out of the account, oldest first. Credits are positive. */
+function listTransfers(
+  { payments, rebates }: ReportedAccount,
+  refunds: readonly Refund[],
+  id: string,
+): Transfer[] {
+  const transfers = [
+    ...payments.map((one) => ({ ...one, kind: 'Payment' })),
+    ...rebates.map((one) => ({ ...one, kind: 'Rebate' })),
+    ...refunds.map((one) =>
+      one.from === id
+        ? { ...one, kind: one.to === null ? 'Refund' : 'Credit passed on', micros: -one.micros }
+        : { ...one, kind: 'Credit received' },
+    ),
+  ];
+  return transfers.sort((left, right) => left.wallUs - right.wallUs);
+}
+
+function showTransfer({ kind, wallUs, reference, micros }: Transfer, currency: string): HTMLElement {
+  const label = `${kind}, ${formatDate(wallUs)}${reference === '' ? '' : ` (${reference})`}`;
+  return row(label, formatAmount(micros, currency));
 }
 
 function describeLine({ use, micros }: BillLine, currency: string, keptIds: ReadonlySet<string>): string {

@@ -23,6 +23,7 @@ import { counted } from '../../formats/quantity-text.ts';
 
 const LAST_MODEL = `${FOLDER}/model`;
 /** How often a streaming answer is redrawn and stored. */
+const DOUBLE_TAP_MS = 500;
 const DRAW_MS = 100;
 const SAVE_MS = 1_000;
 /** The limit of `POST /v1/ask`. */
@@ -171,6 +172,9 @@ async function createForm(session: Session, log: ChatLog): Promise<HTMLElement> 
         problem(`Type a message of 1 to ${counted(MAX_TEXT_CHARACTERS, 'character')}.`),
       );
     message.value = '';
+    // Other buttons take the place of Send, and the second tap of a double tap must not press them.
+    buttons.inert = true;
+    setTimeout(() => (buttons.inert = false), DOUBLE_TAP_MS);
     void send(text);
   };
   const form = element('form', { onsubmit }, field('Your message', message), buttons);

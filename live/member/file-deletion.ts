@@ -8,6 +8,7 @@ import {
   type Selection,
 } from '../client/pod-library.ts';
 import type { PodDeletionState } from '../client/pod-owner.ts';
+import { keepDeletedNames } from './deleted-names.ts';
 import {
   action,
   button,
@@ -89,6 +90,7 @@ async function deletePart(
   part: Library,
   show: Show,
 ): Promise<LibraryDeletion> {
+  keepDeletedNames(part.pods);
   const result = await withBatchProgress(show, (options) => deleteLibrary(owner, records, part, options));
   await (result.gaps.length === 0 ? files.markDeleted(part.pods) : files.tryRefresh());
   return result;

@@ -80,7 +80,7 @@ export function showDetails(tab: FilesTab, listed: LibraryPod): HTMLElement {
       {},
       fold('Where it is', () => showPlaces(owner, number)),
       fold('Who used it', () => showReaders(owner, number)),
-      fold('Sharing', () => showSharing(owner, pod, ban)),
+      fold('Sharing', () => showSharing(session, pod, ban)),
       fold('More', () => showTools(tab, pod)),
     ),
   );

@@ -17,15 +17,17 @@ import { counted } from '../../formats/quantity-text.ts';
 export async function openZip(stem: string) {
   const { ZipParts } = await import('../portability/zip-parts.ts');
   let parts = 0;
+  let suffix = '';
   const target = new ZipParts((part, isLast) => {
     parts++;
-    download(isLast && parts === 1 ? `${stem}.zip` : `${stem}-part-${parts}.zip`, part);
+    download(isLast && parts === 1 ? `${stem}${suffix}.zip` : `${stem}-part-${parts}${suffix}.zip`, part);
   });
-  const close = async (): Promise<Child> => {
+  const close = async (isComplete: boolean): Promise<Child> => {
+    suffix = isComplete ? '' : '-incomplete';
     await target.close();
     return note(
       parts === 1
-        ? `Look for ${stem}.zip in your downloads.`
+        ? `Look for ${stem}${suffix}.zip in your downloads.`
         : `Check that your downloads have all ${parts} parts of ${stem}. If not, allow this site to download several files, and try again.`,
     );
   };
@@ -46,6 +48,8 @@ export async function downloadRows(
   const pods = part.pods
     .filter(({ number, policy }) => policy !== null || selection.numbers.includes(number))
     .map((pod) => ({ ...pod, path: pod.path.split('/').slice(depth).join('/') || pod.path }));
+  if (pods.length + part.gaps.length === 0)
+    throw new Error('These files are no longer here. Another device has deleted or moved them.');
   const paths = assignPaths(pods);
   const zip = await openZip(rows.length === 1 ? rows[0].name : splitPath(folder).name || 'files');
   const stale: string[] = [];
@@ -73,7 +77,7 @@ export async function downloadRows(
   const saved = new Set(result.copied);
   return stack(
     describeDownload(result.copied.length, gaps),
-    saved.size > 0 && (await zip.close()),
+    saved.size > 0 && (await zip.close(gaps.length === 0)),
     paged(
       pods.filter(
         ({ number, path }) => saved.has(path) && paths.get(number)!.normalize() !== path.normalize(),

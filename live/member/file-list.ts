@@ -9,6 +9,9 @@ import { formatBytes, counted, formatNumber } from '../../formats/quantity-text.
 const FIRST_ROWS = 100;
 const MORE_ROWS = 500;
 
+/** The folder that was open last, to which a visit to the tab returns. */
+let lastFolder = '';
+
 interface ListActions {
   /** @param folder the folder that the rows' names are relative to */
   readonly download: (rows: readonly Row[], folder: string) => void;
@@ -20,7 +23,7 @@ interface ListActions {
 export class FileList {
   readonly box: HTMLElement;
   /** The open folder. It is stored in the history entry, so that Back works without private names in the address. */
-  folder: string = history.state?.folder ?? '';
+  folder: string = history.state?.folder ?? lastFolder;
   private readonly actions: ListActions;
   private tree = new FileTree([]);
   private library: Library | undefined;
@@ -78,7 +81,11 @@ export class FileList {
       element('div', { className: 'files' }, head, this.items, this.empty),
       this.more,
     );
-    window.onpopstate = () => this.enter(history.state?.folder ?? '');
+    history.replaceState({ folder: this.folder }, '');
+    window.onpopstate = () => {
+      // The links to and from other tabs also cause this event.
+      if (this.box.isConnected && location.hash === '#files') this.enter(history.state?.folder ?? '');
+    };
   }
 
   show(library: Library): void {
@@ -122,6 +129,7 @@ export class FileList {
 
   private arrange(): void {
     this.folder = this.tree.nearest(this.folder);
+    lastFolder = this.folder;
     this.rows = this.isSearching ? this.tree.search(this.search.value) : this.tree.list(this.folder);
     const keys = new Set(this.rows.map(({ key }) => key));
     for (const key of this.selected) if (!keys.has(key)) this.selected.delete(key);

@@ -46,7 +46,10 @@ export function showRow(row: Row, view: RowView): HTMLElement {
       title: name,
       ariaLabel: title,
       ariaExpanded: isFolder(row) ? null : String(view.details !== undefined),
-      onclick: view.onOpen,
+      // The second click of a double click would open whatever the first has put under the pointer.
+      onclick: ({ detail }) => {
+        if (detail <= 1) view.onOpen();
+      },
     },
     icon(kind),
     // The end of a long name stays visible, because it tells numbered files apart.
@@ -57,7 +60,7 @@ export function showRow(row: Row, view: RowView): HTMLElement {
     { className: 'line' },
     element('label', {}, box),
     opener,
-    showWarning(row),
+    showWarning(row) || showSharedMark(row),
     element('span', { className: 'note date' }, isFolder(row) ? counted(pods.length, 'file') : dateOf(row)),
     element('span', { className: 'note size' }, formatBytes(usedBytesOf(pods))),
     Object.assign(iconButton('download', `Download ${title}`, view.onDownload), { id: `download-${id}` }),
@@ -89,6 +92,14 @@ function splitName(name: string): string[] {
 function dateOf({ pods: [{ file, versions }] }: Row): string {
   const wallUs = file?.modifiedMs === undefined ? versions.at(-1)?.wallUs : file.modifiedMs * 1_000;
   return wallUs === undefined ? '' : formatDate(wallUs);
+}
+
+function showSharedMark(row: Row): Child {
+  const count = row.pods.filter(({ isShared }) => isShared).length;
+  return (
+    count > 0 &&
+    element('span', { className: 'shared' }, isFolder(row) ? `${formatNumber(count)} shared` : 'shared')
+  );
 }
 
 /** A folder shows the most serious state of its files. */

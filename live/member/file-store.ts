@@ -66,10 +66,6 @@ export class FileStore {
     );
   }
 
-  invalidate(): void {
-    this.listedAtMs = 0;
-  }
-
   find(number: number): LibraryPod | undefined {
     return this.library.pods.find((pod) => pod.number === number);
   }

@@ -10,6 +10,21 @@ export interface Row {
   readonly pods: LibraryPod[];
 }
 
+/** The Latin letters that Unicode does not decompose into a plain letter and an accent. */
+const PLAIN_LETTERS: Readonly<Record<string, string>> = {
+  æ: 'ae',
+  ð: 'd',
+  đ: 'd',
+  ħ: 'h',
+  ı: 'i',
+  ł: 'l',
+  ø: 'o',
+  œ: 'oe',
+  ß: 'ss',
+  ŧ: 't',
+  þ: 'th',
+};
+
 const collator = new Intl.Collator(undefined, { numeric: true });
 
 export function isFolder({ key }: Row): boolean {
@@ -80,5 +95,6 @@ function simplify(text: string): string {
   return text
     .normalize('NFKD')
     .replace(/[\u0300-\u036f]/g, '')
-    .toLowerCase();
+    .toLowerCase()
+    .replace(/\P{ASCII}/gu, (letter) => PLAIN_LETTERS[letter] ?? letter);
 }

@@ -11,18 +11,19 @@ import { element, problem, screen } from './elements.ts';
 import { showPods } from './pods.ts';
 import { FOLDER, Session, STAGE } from './session.ts';
 import { showStanding } from './standing.ts';
+import { Tasks } from './tasks.ts';
 import { isTransferring } from './transfers.ts';
 import { showInvitation, showRecoveryStep, showSignIn } from './welcome.ts';
 
 let session: Session | undefined;
 /** The conversation continues while the member visits another tab. */
 let chat: HTMLElement | undefined;
-/** So does a transfer. Otherwise the tab is drawn afresh on each visit. */
-let files: HTMLElement | undefined;
+/** So do transfers and open choices. The rest of the Files tab is drawn afresh on each visit. */
+const tasks = new Tasks();
 
 const TABS: Readonly<Record<string, (session: Session) => HTMLElement>> = {
   Chat: (current) => (chat ??= showChat(current)),
-  Files: (current) => (files ??= showPods(current)),
+  Files: (current) => showPods(current, tasks),
   Bill: showBill,
   Community: showCommunity,
   Account: showAccount,
@@ -57,7 +58,7 @@ function proceed(): void {
 }
 
 function render(): void {
-  if (files?.isConnected === true && !isTransferring()) files = undefined;
+  if (tasks.box.isConnected) tasks.dismissResults();
   try {
     const [content, navigation = '', standing = ''] = chooseScreen();
     document.body.replaceChildren(navigation, element('main', {}, standing, content));

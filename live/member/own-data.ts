@@ -2,6 +2,7 @@
 import { countLiving, deleteLibrary, listLibrary } from '../client/pod-library.ts';
 import { Takeout } from '../portability/takeout.ts';
 import { Conversations } from './conversations.ts';
+import { keepDeletedNames } from './deleted-names.ts';
 import { action, card, note, paragraph, stack, type Child, type Show } from './elements.ts';
 import { describeDeletion } from './file-deletion.ts';
 import { describeDownload, openZip } from './file-download.ts';
@@ -45,7 +46,7 @@ async function downloadAll({ client, owner }: Session, show: Show): Promise<Chil
     return stack(
       describeDownload(files, takeout.gaps),
       emptyPods > 0 && note(`No contents are stored for ${counted(emptyPods, 'unfinished upload')}.`),
-      await zip.close(),
+      await zip.close(takeout.gaps.length === 0),
     );
   });
 }
@@ -54,7 +55,9 @@ async function deleteAll({ owner, records, files }: Session, show: Show): Promis
   const library = await listLibrary(owner, records);
   const count = countLiving(library);
   const question = `Delete your ${counted(count, 'file')} (${formatBytes(library.usedBytes)}) everywhere? This cannot be undone, so download your data first. Your account and chats stay.`;
-  if (count > 0 && !confirm(question)) return false;
+  const earlier = `You have no files. Confirm ${counted(library.pods.length, 'earlier deletion')} with every computer?`;
+  if (library.pods.length > 0 && !confirm(count > 0 ? question : earlier)) return false;
+  keepDeletedNames(library.pods);
   const deletion = withBatchProgress(show, (options) => deleteLibrary(owner, records, library, options));
-  return describeDeletion(await deletion.finally(() => files.invalidate()));
+  return describeDeletion(await deletion.finally(() => void files.tryRefresh()));
 }

@@ -1,7 +1,8 @@
 /** The Files tab. Each uploaded file is one pod. */
 import { readStanding } from '../client/account-standing.ts';
-import type { LibraryPod } from '../client/pod-library.ts';
+import type { Library, LibraryPod } from '../client/pod-library.ts';
 import { uploadForm } from './batch-upload.ts';
+import { readDeletedNames } from './deleted-names.ts';
 import {
   button,
   card,
@@ -22,12 +23,11 @@ import { FileList } from './file-list.ts';
 import { isFolder, isNameless, selectionOf } from './file-tree.ts';
 import type { Session } from './session.ts';
 import { sharedFileForm } from './sharing.ts';
-import { Tasks } from './tasks.ts';
+import type { Tasks } from './tasks.ts';
 import { describeError, formatDate } from './wording.ts';
 import { counted, formatNumber } from '../../formats/quantity-text.ts';
 
-export function showPods(session: Session): HTMLElement {
-  const tasks = new Tasks();
+export function showPods(session: Session, tasks: Tasks): HTMLElement {
   const progress = paragraph('', 'note listed');
   session.files.onListed = (count) => (progress.textContent = `Listed ${formatNumber(count)} so far…`);
   session.files.onChange = () => progress.replaceChildren();
@@ -66,7 +66,11 @@ function showLibrary(tab: FilesTab, progress: HTMLElement): HTMLElement {
   const below = stack();
   files.onChange = () => {
     progress.replaceChildren();
-    above.replaceChildren(...[...listWarnings(tab), showUnfinished(tab)].filter((one) => one !== false));
+    above.replaceChildren(
+      ...[...listWarnings(tab), showUnfinished(tab), listShared(files.library)].filter(
+        (one) => one !== false,
+      ),
+    );
     list.show(files.library);
     below.replaceChildren(...listRemoved(session).filter((one) => one !== false));
   };
@@ -130,14 +134,29 @@ function showUnfinished(tab: FilesTab): Child {
   );
 }
 
+function listShared({ pods }: Library): Child {
+  const shared = pods.filter(({ isShared }) => isShared);
+  return (
+    shared.length > 0 &&
+    fold(counted(shared.length, 'shared file'), () => paged(shared, ({ path }) => paragraph(path)))
+  );
+}
+
 function listRemoved(session: Session): Child[] {
   const { records, files } = session;
   const erased = new Set(files.library.erased);
   for (const { number } of files.library.pods) erased.delete(number);
-  const deleted = files.library.pods.filter(({ policy }) => policy === null);
+  const deletedNames = readDeletedNames();
+  const deleted = files.library.pods
+    .filter(({ policy }) => policy === null)
+    .map((pod) => ({ ...pod, path: deletedNames.get(pod.number) ?? pod.path }))
+    .sort((left, right) => Number(isNameless(left)) - Number(isNameless(right)));
   const names = new Map(records.pods.map((pod) => [pod.number, records.nameOf(pod)]));
-  const showDeleted = ({ number, path }: LibraryPod): HTMLElement =>
-    fold(path, async (reload) => showCertificate(await deletePod(session, number), reload));
+  const showDeleted = (pod: LibraryPod): HTMLElement =>
+    fold(
+      isNameless(pod) ? `A file whose name this browser does not know (${pod.path})` : pod.path,
+      async (reload) => showCertificate(await deletePod(session, pod.number), reload),
+    );
   return [
     erased.size > 0 &&
       card(

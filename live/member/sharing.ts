@@ -1,6 +1,6 @@
 /** Consent for other members to read a pod, and the log of their reads. */
 import { patternHash } from '../../core/consent/consent-hashes.ts';
-import { lastRevocation } from '../../core/consent/consent-log.ts';
+import { listPatternsInForce } from '../../core/consent/consent-log.ts';
 import type { Peer } from '../../core/kernel/peers.ts';
 import type { Pattern } from '../../core/schema/consent-documents.ts';
 import { unwrapLine } from '../base/gateway-invitation.ts';
@@ -27,9 +27,9 @@ import {
   type Child,
   type Show,
 } from './elements.ts';
-import { DAY_US, FOLDER } from './session.ts';
+import { DAY_US, FOLDER, type Session } from './session.ts';
 import { receive, transfer } from './transfers.ts';
-import { formatDate } from './wording.ts';
+import { describeVersion, formatDate } from './wording.ts';
 import { counted } from '../../formats/quantity-text.ts';
 
 const MAX_PURPOSE_BYTES = 128;
@@ -59,18 +59,16 @@ export async function showReaders(owner: PodOwner, number: number): Promise<Chil
 }
 
 /** @param ban the reason why no new consent can be given. Withdrawals remain possible. */
-export function showSharing(owner: PodOwner, pod: RecordedPod, ban: string | null): Child {
+export function showSharing({ owner, client, files }: Session, pod: RecordedPod, ban: string | null): Child {
   const { number } = pod;
-  const consents = loaded(async (reload) => {
+  const onChanged = (): void => {
+    consents.reload();
+    void files.tryRefresh([number]);
+  };
+  const consents = loaded(async () => {
     const { consentLog } = await owner.say(number, {});
-    const isInForce = ({ terms }: Pattern): boolean =>
-      terms.untilWallUs > owner.nowMs() * 1_000 &&
-      [0, terms.number].includes(lastRevocation(consentLog)) &&
-      terms.wallUs > (consentLog.all?.wallUs ?? 0) &&
-      !consentLog.withdrawals.some(({ target }) => target === patternHash(owner.ids, terms));
-    return stack(
-      ...consentLog.patterns.filter(isInForce).map((pattern) => showConsent(owner, pod, pattern, reload)),
-    );
+    const patterns = listPatternsInForce(owner.ids, consentLog, owner.nowMs() * 1_000);
+    return stack(...patterns.map((pattern) => showConsent(owner, pod, pattern, onChanged)));
   });
   const reader = element('input', { required: true, autocapitalize: 'none', spellcheck: false });
   const purpose = element('input', { required: true });
@@ -80,6 +78,8 @@ export function showSharing(owner: PodOwner, pod: RecordedPod, ban: string | nul
     if (!/^[0-9a-f]{64}$/.test(id))
       throw new Error('A member ID has 64 letters and digits. The other person finds theirs under Account.');
     if (id === owner.id) throw new Error("That is your own ID. Enter the other person's.");
+    if ((await client.read(`/v1/account/readers/${id}`))['isKnown'] !== true)
+      throw new Error('No member has this ID. Check it, or try again in a minute if they have just joined.');
     if (Buffer.byteLength(purpose.value) > MAX_PURPOSE_BYTES)
       throw new Error('Shorten the purpose to a few words.');
     if (
@@ -99,11 +99,11 @@ export function showSharing(owner: PodOwner, pod: RecordedPod, ban: string | nul
     // Hosts would otherwise learn of the consent only at its first use, and could not list it.
     await owner.say(number, { patterns: [pattern] });
     reader.value = purpose.value = '';
-    consents.reload();
+    onChanged();
   };
   const withdrawAll = async (): Promise<Child> => {
     await owner.withdraw(number);
-    consents.reload();
+    onChanged();
     return note('All consent given so far is withdrawn.');
   };
   const fields = [field('Their member ID', reader), field('Purpose', purpose), field('Valid for', days)];
@@ -155,7 +155,13 @@ export async function downloadVersions(name: string, found: OpenPod, show: Show)
   for (const [i, version] of versions.entries()) {
     try {
       const contents = await transfer(show, (options) => receive(version, options));
-      saved.push(download(i === 0 ? name : `version-${i + 1}-${name}`, contents));
+      const saveAs = i === 0 ? name : `version-${i + 1}-${name}`;
+      const modifiedMs = version.file?.modifiedMs ?? version.wallUs / 1_000;
+      saved.push(
+        download(saveAs, contents),
+        versions.length > 1 &&
+          note(`${saveAs}: ${describeVersion({ sizeBytes: contents.size, modifiedMs })}`),
+      );
     } catch (error) {
       if (!isKeyMissing(error)) throw error;
       saved.push(

@@ -12,7 +12,7 @@ export class Tasks {
 
   run(kind: Kind, act: (show: Show) => Promise<Child>): void {
     const hadFocus = this.box.contains(document.activeElement);
-    // Earlier results, such as “is stored”, may no longer be true. A download keeps a change's problems and open choices.
+    // Earlier results, such as “is stored”, may no longer be true. A download keeps a change's problems.
     for (const [task, earlier] of this.finished) {
       const needsAttention = earlier !== 'read' && task.querySelector('.problem, button:not(.icon)') !== null;
       if (kind !== 'read' || !needsAttention) this.dismiss(task);
@@ -38,6 +38,11 @@ export class Tasks {
         content.replaceChildren(result);
         task.append(iconButton('close', 'Dismiss', () => this.dismiss(task)));
       });
+  }
+
+  /** Dismisses the results of all finished actions. */
+  dismissResults(): void {
+    for (const task of this.finished.keys()) this.dismiss(task);
   }
 
   private dismiss(task: HTMLElement): void {

@@ -34,10 +34,10 @@ export function withBatchProgress<T>(show: Show, run: (options: BatchOptions) =>
   return withProgressBar(show, (update, signal) =>
     run({
       signal,
-      onProgress: ({ files, totalFiles, bytes, totalBytes }) =>
+      onProgress: ({ files, totalFiles, bytes, totalBytes, noun = 'file' }) =>
         update(
           (bytes + files) / (totalBytes + totalFiles),
-          `${formatNumber(files)} of ${counted(totalFiles, 'file')}, ${formatBytes(bytes)} of ${formatBytes(totalBytes)}…`,
+          `${formatNumber(files)} of ${counted(totalFiles, noun)}, ${formatBytes(bytes)} of ${formatBytes(totalBytes)}…`,
         ),
     }),
   );

@@ -1,5 +1,5 @@
 /** Writes to an existing pod: finishes its upload, replaces its contents or changes its name. */
-import { cleanName, pathKeyOf, pathOf } from '../client/file-paths.ts';
+import { cleanName, pathKeyOf, pathOf, splitPath } from '../client/file-paths.ts';
 import { groupByPath } from '../client/pod-library.ts';
 import { GatewayRefused, versionsWithPrefix, type PodOwner } from '../client/pod-owner.ts';
 import { MAX_NAME_BYTES, type RecordedPod } from '../client/pod-records.ts';
@@ -74,8 +74,11 @@ export async function replaceFile(
   const listed = files.find(pod.number);
   if (!listed?.policy) throw new Error('This file is no longer listed.');
   const { versions, vector } = listed;
+  // Another device may have renamed the file.
+  const current = { ...pod, ...splitPath(listed.path), vector: [...vector] };
   const lines = [
-    `Replace the contents of ${pod.name} with ${file.name}? This cannot be undone.`,
+    `Replace the contents of ${current.name} with ${file.name}? This cannot be undone.`,
+    ...(listed.isShared ? ['This file is shared, and its readers will get the new contents.'] : []),
     ...versions.map(
       ({ sizeBytes, wallUs, file: stored }) =>
         `Stored: ${describeVersion({ sizeBytes, modifiedMs: stored?.modifiedMs ?? wallUs / 1_000 })}`,
@@ -83,7 +86,7 @@ export async function replaceFile(
     `On this device: ${describeVersion({ sizeBytes: file.size, modifiedMs: file.lastModified })}`,
   ];
   if (!confirm(lines.join('\n'))) return false;
-  return transfer(show, (options) => write(owner, { ...pod, vector: [...vector] }, file, options));
+  return transfer(show, (options) => write(owner, current, file, options));
 }
 
 /** A name is stored with a version, so the file is written again. */
@@ -95,7 +98,8 @@ export async function renameFile(
 ): Promise<Child> {
   const name = cleanName(readName(text));
   const path = pathOf({ ...pod, name })!;
-  await files.refresh([]);
+  // Only a whole listing shows that a name is free.
+  await files.refresh();
   if (
     groupByPath(files.library.pods)
       .get(pathKeyOf(path))

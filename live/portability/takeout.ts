@@ -112,6 +112,9 @@ export class Takeout {
   private async attempt<T>(part: string, act: () => Promise<T>): Promise<T | undefined> {
     try {
       this.options.signal?.throwIfAborted();
+      // Each further part would wait for the same gateways again.
+      const outage = this.gaps.find(({ error }) => (error as { code?: string }).code === 'UNREACHABLE');
+      if (outage !== undefined) throw outage.error;
       return await act();
     } catch (error) {
       this.gaps.push({ path: part, error: error as Error });

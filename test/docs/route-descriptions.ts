@@ -65,6 +65,8 @@ export const POLICY_ROUTES: Groups = {
     'POST /v1/keys':
       "Submits the caller's signed creation or revocation of an API key. Returns `isConfirmed: true` once a majority of key hosts has stored it.",
     'GET /v1/account': 'Returns the balance, the free answers and the tariffs.',
+    'GET /v1/account/readers/:id':
+      'Returns `isKnown`, which is false if the key with this id could not use a consent here.',
     'GET /v1/account/standing':
       "Returns the [locks, blocks and notices](../guides/accounts.md#http-api) on the caller's account.",
     'GET /v1/account/entries':

@@ -168,7 +168,7 @@ describe("the member page's file list @browser", function () {
       expect(await names())
         .to.include('Many')
         .and.not.include('new.txt');
-      expect(listings).to.equal(0);
+      expect(listings, 'only the two uploads under a new name list all files').to.equal(2);
       await answer('Delete folder Many');
       await see(page, 'Deleted 520 files');
     },

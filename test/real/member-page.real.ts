@@ -200,7 +200,11 @@ describe('the member page @browser', function () {
     await see(ann, 'Computed in');
     model.script = (response) => response.write(events(delta({ content: 'endless' })));
     await say(ann, 'Go on');
+    // The second tap of a double tap lands on Stop.
+    const stop = (await ann.locator('button:text-is("Stop")').boundingBox())!;
+    await ann.mouse.click(stop.x + stop.width / 2, stop.y + stop.height / 2);
     await see(ann, 'endless');
+    expect(await ann.getByText('You stopped').count()).to.equal(0);
     await press(ann, 'Stop');
     await see(ann, 'You stopped');
     const { body, closed } = model.requests.at(-1)!;

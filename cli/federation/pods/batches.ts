@@ -33,9 +33,9 @@ export function runBatch<File extends BatchFile>(
 
 export function withBatchProgress<T>(run: (options: BatchOptions) => Promise<T>): Promise<T> {
   let loggedMs = performance.now();
-  const onProgress = ({ files, totalFiles, bytes, totalBytes }: BatchProgress): void => {
+  const onProgress = ({ files, totalFiles, bytes, totalBytes, noun = 'file' }: BatchProgress): void => {
     const [done, total] = [bytes, totalBytes].map((count) => formatNumber(Math.round(count / 1e6)));
-    const text = `${formatNumber(files)} of ${counted(totalFiles, 'file')}, ${done} of ${total} MB`;
+    const text = `${formatNumber(files)} of ${counted(totalFiles, noun)}, ${done} of ${total} MB`;
     showProgressLine(`${formatBar((bytes + files) / (totalBytes + totalFiles))} ${text}`);
     if (process.stderr.isTTY || performance.now() < loggedMs + LOG_MS) return;
     loggedMs = performance.now();

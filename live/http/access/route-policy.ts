@@ -63,6 +63,7 @@ export const ROUTES: readonly RouteRule[] = [
   { method: 'post', path: '/v1/keys', allow: OWNERS },
   { method: 'get', path: '/v1/account', allow: OWNERS },
   { method: 'get', path: '/v1/account/standing', allow: [...OWNERS, 'locked'] },
+  { method: 'get', path: '/v1/account/readers/:id', allow: OWNERS },
   { method: 'get', path: '/v1/accounts/:id/pods', allow: ['operator'] },
   { method: 'get', path: '/v1/bill', allow: OWNERS },
   { method: 'get', path: '/v1/receipts', allow: OWNERS },

@@ -9,6 +9,8 @@ import { READY, type Node } from '../../../core/node/node-state.ts';
 import type { LiveNode } from '../../node/live-node.ts';
 import type { Authenticator } from '../access/authenticator.ts';
 import { Denied } from '../access/denied.ts';
+import { isGuarded } from '../access/guard.ts';
+import { rolesOf } from '../access/roles.ts';
 
 interface Stated {
   /** The operator's own words. */
@@ -38,6 +40,13 @@ export function routeStanding(app: Express, live: LiveNode, authenticator: Authe
   app.get('/v1/account/standing', (request, response) => {
     const call = authenticator.admitPerson(request, response);
     if (call !== null) response.json(standingOf(startedNode(live), call.person, Date.now() * 1_000));
+  });
+  app.get('/v1/account/readers/:id', (request, response) => {
+    if (authenticator.admitPerson(request, response) === null) return;
+    const peer = live.ids.find(request.params.id);
+    const hasRole = peer !== null && rolesOf(startedNode(live), peer).length > 0;
+    // On an anonymous port, a reader needs no account.
+    response.json({ isKnown: hasRole || !isGuarded(request) });
   });
 }
 

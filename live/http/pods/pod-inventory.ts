@@ -1,5 +1,6 @@
 /** Routes that list an owner's pods and replicas on a pod host, and the pod hosts of a cluster. */
 import type { Express, Response } from 'express';
+import { listPatternsInForce } from '../../../core/consent/consent-log.ts';
 import type { Peer } from '../../../core/kernel/peers.ts';
 import type { Of } from '../../../core/kernel/shape.ts';
 import { ORDERED, podPolicyShape } from '../../../core/schema/pod-terms.ts';
@@ -55,6 +56,10 @@ export function routeOwnPods(app: Express, live: LiveNode, authenticator: Authen
       entry,
     }));
     const page = all.slice(0, most);
+    const isShared = ({ metadata }: PodEntry, owner: Peer): boolean =>
+      listPatternsInForce(node.pure, metadata.consentLog, Date.now() * 1_000).some(
+        ({ terms }) => terms.proposer !== owner,
+      );
     response.json({
       host: live.config.name,
       ...(page.length < all.length ? { next: all[page.length]!.number } : {}),
@@ -64,6 +69,7 @@ export function routeOwnPods(app: Express, live: LiveNode, authenticator: Authen
         policy: policy === null ? null : toJson(podPolicyShape, policy as Of<typeof podPolicyShape>, idOf),
         deletion: deletion?.signature.startsWith(ORDERED) ? '' : (deletion?.signature ?? null),
         versions: listVersions(entry, idOf),
+        ...(isShared(entry, visit.owner) && { isShared: true }),
       })),
     });
   });

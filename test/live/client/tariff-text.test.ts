@@ -43,6 +43,7 @@ describe('tariffs from flags and files', () => {
       '20 answers a day are free',
       '0.002 EUR for a thousand tokens up to 100,000 a month',
       '0.005 EUR for a thousand tokens after 100,000 a month',
+      "these limits count only the tokens beyond those that an account's fee includes",
       '0.0001 EUR for a thousand MiB-hours of pod storage',
     ]);
   });
