@@ -86,7 +86,9 @@ export function printAggregate(
 }
 
 function printMergedWarnings(result: AggregateResult): void {
-  const warnings = mergeSimilar(result.typedWarnings ?? []);
+  const all = mergeSimilar(result.typedWarnings ?? []);
+  // Only the first rows are printed, so notes come last.
+  const warnings = ['invalid', 'result', 'note'].flatMap((type) => all.filter((one) => one.type === type));
   if (warnings.length === 0) return;
   printWarnings(warnings.slice(0, MOST_ROWS), result.reasons, printLine);
   if (warnings.length > MOST_ROWS)

@@ -85,7 +85,7 @@ import { resolveClusterPolicies } from './places/cluster-policies.ts';
 import { resolveTimes } from './resolve-times.ts';
 import { resolveObservers } from './resolve-observers.ts';
 import { describeDecimals } from './decimal-points.ts';
-import { FilePrices } from './aggregate/todays-prices.ts';
+import { FilePrices } from './aggregate/file-prices.ts';
 
 type Operators = NonNullable<Cluster['operators']>;
 

@@ -19,7 +19,7 @@ import { MAX_MONTHS, MAX_PEOPLE, type ResolvedAggregate } from './resolved-aggre
 import { resolveBehaviour, type BehaviourKey } from './resolve-behaviour.ts';
 import { withTraits } from './resolve-traits.ts';
 import { findEverywhere, findNested } from './written-keys.ts';
-import { readPrices, type FilePrices } from './todays-prices.ts';
+import { readPrices, type FilePrices } from './file-prices.ts';
 import { listOmissions } from './coverage.ts';
 
 /** The tally's integer arithmetic is exact up to this total weight. */

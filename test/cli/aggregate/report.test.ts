@@ -45,7 +45,7 @@ describe('the report of an aggregate run', () => {
     const [, verdict, decision, warnings] = lines.join('\n').split('\n\n');
     expect(verdict).to.match(/^verdict {2}pass .*does not test the protocols\)$/);
     expect(decision).to.match(/^What happened /);
-    expect(warnings).to.match(/^warning {2}\S.*\n {9}\S/);
+    expect(warnings).to.match(/^result {3}\S.*\n {9}\S/);
     expect(lines.filter((line) => line.includes('verdict'))).to.have.length(1);
   });
 
