@@ -169,12 +169,10 @@ class PeriodService {
     const working = this.has(cluster, 'gateway')
       ? this.servers.get(cluster)!.filter(({ speed }) => speed > 0)
       : [];
-    if (working.length > 0 && !this.has(cluster, 'index'))
-      this.context.warn(
-        'no-index',
-        `${cluster.name}, index nodes`,
-        `none is up in month ${this.context.month + 1}, so gateways are assumed to route by their cached entries`,
-      );
+    // Cached entries expire within minutes, so without an index node a gateway finds only itself.
+    const found = this.has(cluster, 'index')
+      ? working
+      : working.filter(({ node }) => node.types.includes('gateway'));
     return cluster.groups
       .filter((group) => group.activeUs(this.period.fromUs, this.period.untilUs) > 0)
       .flatMap((group) =>
@@ -183,13 +181,13 @@ class PeriodService {
           group,
           stream,
           rates: group.sent.map((sent) => (sent * stream.share * 1e6) / group.activeUs(nowUs, endUs)),
-          home: working.filter(({ node }) => canServe(node, stream.ask)),
+          home: found.filter(({ node }) => canServe(node, stream.ask)),
         })),
       );
   }
 
   private serversAbroad({ cluster, stream: { ask } }: Flow): Server[] {
-    if (!this.has(cluster, 'gateway') || !this.has(cluster, 'bridge')) return [];
+    if (!['gateway', 'index', 'bridge'].every((type) => this.has(cluster, type))) return [];
     return cluster.peers.flatMap(({ peer, peering }) =>
       this.isExported(peering, peer, cluster, ask.model)
         ? this.servers.get(peer)!.filter(({ node, speed }) => speed > 0 && canServe(node, ask))
@@ -205,6 +203,7 @@ class PeriodService {
       peering.fromUs <= fromUs &&
       fromUs < (peering.untilUs ?? Infinity) &&
       this.has(seller, 'bridge') &&
+      this.has(seller, 'index') &&
       !this.conditions.isCut(seller.name, buyer.name) &&
       seller.allows('export', model, fromUs) &&
       seller.allows('peering', buyer.name, fromUs) &&

@@ -16,7 +16,6 @@ const TYPES = {
   drift: 'note',
   budgets: 'note',
   'vote-timing': 'note',
-  'no-index': 'note',
   'tariff-refused': 'result',
   'equal-revenue': 'result',
   insolvency: 'result',

@@ -38,13 +38,6 @@ describe('input in aggregate mode', () => {
     ['users.from', 'users.0.from=29d'],
     ['users.until', 'users.0.until=32d'],
     ['town, validators', VOTE, faulting('crash: town/gpu')],
-    [
-      'town, index nodes',
-      'templates.door.types=[gateway]',
-      'templates.gpu.types=[compute, index]',
-      'clusters.town.nodes.more={ types: [compute], gpuMemory: 2GB }',
-      faulting('crash: town/gpu'),
-    ],
   ])
     it(`passes with a note on ${subject}`, () => {
       const { verdict, typedWarnings } = town('duration=2mo', ...settings);
@@ -105,6 +98,16 @@ describe('input in aggregate mode', () => {
         'economy.blocks.0.price=0EUR',
       ).verdict;
     expect([thinking(2), thinking(50)]).to.deep.equal(['pass', 'unknown']);
+  });
+
+  it('answers no request while every index node is down', () => {
+    const { months } = town(
+      'duration=2mo',
+      'templates.door.types=[gateway]',
+      'clusters.town.nodes.list={ types: [index] }',
+      'faults=[{ at: 1mo, crash: town/list }]',
+    );
+    expect(months.map(({ answered, sent }) => Math.round(answered / sent))).to.deep.equal([1, 0]);
   });
 
   it('runs only as many requests at once as the KV cache holds', () => {
