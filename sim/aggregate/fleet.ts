@@ -28,7 +28,7 @@ export function capacityOf({ compute, slots, speedPpm, batching }: FleetNode): n
   return compute === null ? 0 : (slots * speedPpm * (batching?.speed ?? 1)) / MILLION;
 }
 
-/** The scenario's faults as outages. scenario/aggregate/coverage.ts refuses the kinds that have no effect here. */
+/** The scenario's faults as outages. scenario/coverage/omissions.ts refuses the kinds that have no effect here. */
 export class Outages {
   private readonly faults: readonly { readonly fault: ResolvedFault; readonly untilUs: number }[];
 

@@ -1,5 +1,5 @@
 import type { Warning } from '../base/warnings.ts';
-import { listOmissions } from '../scenario/aggregate/coverage.ts';
+import { listOmissions } from '../scenario/coverage/omissions.ts';
 import type { ResolvedScenario } from '../scenario/resolved.ts';
 import { listAssemblyWarnings } from './assembly-input.ts';
 import { listCalendarWarnings } from './calendar.ts';

@@ -5,7 +5,9 @@ import { listDefinitions } from '../extensions/registry.ts';
 import type { Problems } from './problems.ts';
 import { MAX_DURATION_US } from './schema.ts';
 import { SourcePath, type Source } from '../../formats/source.ts';
-import { findEverywhere, findKeys } from './aggregate/written-keys.ts';
+import { findEverywhere, findKeys, findNested } from './aggregate/written-keys.ts';
+import { listOmissions } from './coverage/omissions.ts';
+import type { ResolvedScenario } from './resolved.ts';
 
 const USE_AGGREGATE = 'Aggregate mode allows this: set "fidelity: aggregate".';
 
@@ -54,7 +56,7 @@ export function checkMessageLevel(main: Source, durationUs: number | null, probl
 /** Proposals whose count or effect depends on parts of the protocol that aggregate mode lacks. */
 const UNDECIDABLE = ['models', 'follow', 'release', 'protocol', 'clusters', 'ready', 'implements', 'objects'];
 
-/** Refuses the proposals that aggregate mode cannot decide. aggregate/coverage.ts finds the other input that it lacks. */
+/** Refuses the proposals that aggregate mode cannot decide. */
 export function checkAggregateLevel(main: Source, problems: Problems): void {
   const undecidable = [
     ...UNDECIDABLE.flatMap((key) => findEverywhere(main, `governance.proposals.*.${key}`)),
@@ -68,6 +70,19 @@ export function checkAggregateLevel(main: Source, problems: Problems): void {
       `aggregate mode cannot decide "${place.path.at(-1)}" here`,
       'another proposal, or "fidelity: message"',
     );
+}
+
+/** Refuses the input of a resolved scenario without which aggregate mode would give wrong figures. */
+export function refuseUnsupported(main: Source, scenario: ResolvedScenario, problems: Problems): void {
+  for (const { key, what, remedy } of listOmissions(scenario).flatMap(({ refusal }) => refusal ?? [])) {
+    const place = findNested(new SourcePath(main, []), main.data, key.split('.'));
+    problems.addOfKey(
+      place ?? new SourcePath(main, ['fidelity']),
+      `aggregate mode cannot model ${what}`,
+      '',
+      `${remedy}.`,
+    );
+  }
 }
 
 function listWritten(main: Source, patterns: readonly string[]): string[] {

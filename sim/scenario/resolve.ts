@@ -3,7 +3,7 @@ import { checkTimers } from './base/timer-limits.ts';
 import { DEFAULT_PARAMETERS, type Parameters } from '../../core/schema/parameters.ts';
 import { losesMessages, streamsOnlyTraces, TRACE_PIECE_US } from '../base/stream-pieces.ts';
 import { MAX_MODELS } from '../../core/schema/manifest.ts';
-import { checkAggregateLevel, checkMessageLevel } from './fidelity-checks.ts';
+import { checkAggregateLevel, checkMessageLevel, refuseUnsupported } from './fidelity-checks.ts';
 import { membersSchema } from './aggregate/members-schema.ts';
 import { describeBilling, resolveAggregate } from './aggregate/resolve-aggregate.ts';
 import { resolveMembers } from './aggregate/resolve-members.ts';
@@ -265,6 +265,7 @@ export function resolveSections(
   const scenario: ResolvedScenario = hasBoards ? { ...stated, hasBoards } : stated;
   if (!problems.isAggregate) checkTokenObjectives(scenario, reader.main, problems);
   const aggregate = problems.isAggregate ? resolveAggregate(reader, scenario, filePrices, problems) : {};
+  if (problems.isAggregate) refuseUnsupported(reader.main, { ...scenario, ...aggregate }, problems);
   const { notes, decimals } = problems;
   notes.push(...listProfileNotes(scenario), ...listSlotNotes(scenario));
   if (!problems.isAggregate) notes.push(...listServingNotes(scenario), ...listIdleDecisions(scenario));

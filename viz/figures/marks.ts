@@ -1,7 +1,7 @@
 /** Finds the events that monthly charts mark. mark-lanes.ts draws them. */
 import { groups } from 'd3-array';
 import { listEvents } from '../../sim/aggregate/events.ts';
-import { checkFault } from '../../sim/scenario/aggregate/coverage.ts';
+import { checkFault } from '../../sim/scenario/coverage/omissions.ts';
 import { Outages } from '../../sim/aggregate/fleet.ts';
 import type { ClusterEvent, RunRecords } from '../../sim/aggregate/records.ts';
 import { labelOfFault } from '../../sim/faults/faults.ts';

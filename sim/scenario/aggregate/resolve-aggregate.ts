@@ -11,16 +11,15 @@ import type { SectionReader } from '../sections.ts';
 import type { Billing } from '../data/usage-log.ts';
 import { checkBlocks } from '../economy/resolve-economy.ts';
 import type { ResolvedEconomy } from '../economy/resolved-economy.ts';
-import { SourcePath, type Source } from '../../../formats/source.ts';
+import { SourcePath } from '../../../formats/source.ts';
 import { MONTH_US } from '../../../formats/units.ts';
 import { aggregateSchema, type WrittenAggregate } from './aggregate-schema.ts';
 import { checkMemberAssemblies } from './resolve-assembly.ts';
 import { MAX_MONTHS, MAX_PEOPLE, type ResolvedAggregate } from './resolved-aggregate.ts';
 import { resolveBehaviour, type BehaviourKey } from './resolve-behaviour.ts';
 import { withTraits } from './resolve-traits.ts';
-import { findEverywhere, findNested } from './written-keys.ts';
+import { findEverywhere } from './written-keys.ts';
 import { readPrices, type FilePrices } from './file-prices.ts';
-import { listOmissions } from './coverage.ts';
 
 /** The tally's integer arithmetic is exact up to this total weight. */
 const MAX_WEIGHT = 90_000;
@@ -129,20 +128,7 @@ export function resolveAggregate(
   };
   const workloads = withTraits(reader.main, written, scenario, problems);
   const clusters = filePrices.applyTo({ ...scenario, aggregate, workloads }, problems);
-  refuseUnsupported(reader.main, { ...scenario, aggregate, workloads, clusters }, problems);
   return { aggregate, workloads, clusters };
-}
-
-function refuseUnsupported(main: Source, scenario: ResolvedScenario, problems: Problems): void {
-  for (const { key, what, remedy } of listOmissions(scenario).flatMap(({ refusal }) => refusal ?? [])) {
-    const place = findNested(new SourcePath(main, []), main.data, key.split('.'));
-    problems.addOfKey(
-      place ?? new SourcePath(main, ['fidelity']),
-      `aggregate mode cannot model ${what}`,
-      '',
-      `${remedy}.`,
-    );
-  }
 }
 
 function checkPrices(place: SourcePath, { clusters }: ResolvedScenario, problems: Problems): void {

@@ -11,8 +11,8 @@ import {
 import { DEFAULT_PARAMETERS } from '../../../core/schema/parameters.ts';
 import { trackFrom } from '../../../formats/track-fields.ts';
 import { sumOf } from '../../base/arithmetic.ts';
-import { TARIFF_PARAMETERS } from './resolved-aggregate.ts';
-import { hasMemberRows } from './resolved-members.ts';
+import { TARIFF_PARAMETERS } from '../aggregate/resolved-aggregate.ts';
+import { hasMemberRows } from '../aggregate/resolved-members.ts';
 import { defaultBilling, defaultEconomy } from '../economy/resolve-economy.ts';
 import { listIdleDecisions, NO_EFFECT } from '../governance/idle-decisions.ts';
 import { defaultPolling, isSetupProposal } from '../governance/resolve-scope.ts';
@@ -24,7 +24,7 @@ import { isHarmless, isImplemented, isListed, type Section } from './covered-key
 import type { AggregateWarningKind } from '../../aggregate/warning-kinds.ts';
 import { formatDuration } from '../../../formats/units.ts';
 import { valueAtQuantile } from '../../engine/seeds.ts';
-import { todaysPricesOf } from './todays-prices.ts';
+import { todaysPricesOf } from '../aggregate/todays-prices.ts';
 
 /** Input that has no effect in aggregate mode. */
 export interface Omission {

@@ -2,7 +2,7 @@
  * The fields of a resolved scenario that aggregate mode accepts, by the section of the scenario file. Any other field
  * is refused unless it has its default value, so a new key cannot give a wrong result before it is listed here.
  */
-import { TARIFF_PARAMETERS } from './resolved-aggregate.ts';
+import { TARIFF_PARAMETERS } from '../aggregate/resolved-aggregate.ts';
 
 /** The fields that take effect, or only describe something. */
 const IMPLEMENTED = {
