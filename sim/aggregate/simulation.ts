@@ -195,10 +195,7 @@ export class AggregateSimulation {
   private judge(): Pick<AggregateResult, 'verdict' | 'reasons'> {
     const { scenario, settings } = this.context;
     if (this.violations.length > 0) return { verdict: 'violated', reasons: [...this.violations] };
-    if (this.hasOverflowed) {
-      const reason = `in month ${this.month}, an amount exceeded 9 billion ${settings.currency}, the limit of exact arithmetic; use a larger currency unit`;
-      return { verdict: 'unknown', reasons: [reason] };
-    }
+    if (this.hasOverflowed) return { verdict: 'unknown', reasons: [this.describeOverflow()] };
     if (this.month < settings.months)
       return {
         verdict: 'unknown',
@@ -207,6 +204,10 @@ export class AggregateSimulation {
     const { misses, gaps } = judgeSuccessRates(scenario, this.periods, this.outages);
     if (misses.length > 0) return { verdict: 'violated', reasons: misses };
     return { verdict: gaps.length > 0 ? 'unknown' : 'pass', reasons: gaps };
+  }
+
+  private describeOverflow(): string {
+    return `in month ${this.month}, an amount exceeded 9 billion ${this.context.settings.currency}, the limit of exact arithmetic; use a larger currency unit`;
   }
 
   private listWarnings({ votes }: RunRecords): Warning[] {
@@ -222,6 +223,7 @@ export class AggregateSimulation {
       ),
     );
     return [
+      ...(this.hasOverflowed ? [warningOf('overflow', this.describeOverflow())] : []),
       ...listEstimateWarnings(scenario),
       ...listInputWarnings(scenario),
       ...context.warnings.values(),

@@ -29,6 +29,7 @@ const TYPES = {
   'contradicted-use': 'invalid',
   'closed-loop': 'invalid',
   'vote-blocked': 'invalid',
+  overflow: 'invalid',
 } as const satisfies Record<string, WarningType>;
 
 export type AggregateWarningKind = keyof typeof TYPES;

@@ -45,6 +45,7 @@ import { nameMetric } from './findings.ts';
 import {
   formatPosition,
   labelOfCluster,
+  listValidRuns,
   type ExploredRun,
   type PairedRuns,
   type Plan,
@@ -185,7 +186,9 @@ const TOP = 26;
 const BOTTOM = 190;
 
 /** `position` is that of the scanned slider. Positions are evenly spaced, as on the slider. */
-export function rangeChart({ control, runs }: Scan, name: string, position: number): Chart {
+export function rangeChart(scan: Scan, name: string, position: number): Chart {
+  const { control } = scan;
+  const runs = listValidRuns(scan);
   const bands = runs.map((own) => bandOf(own.map((run) => valueOf(run, name))));
   const metric = metricOf(runs.flat(), name);
   const draw = (width: number): Drawing => {

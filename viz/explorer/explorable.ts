@@ -15,7 +15,7 @@ import type { Setting } from '../../sim/scenario/settings.ts';
 import { CLUSTER_SEATS } from '../../sim/study/decision-metrics.ts';
 import { marksOf } from '../figures/marks.ts';
 import { QUANTITIES } from '../figures/months.ts';
-import { describePreferences } from './demand.ts';
+import { describePreferences } from './comparability.ts';
 import { metricOf } from './effects.ts';
 import { settingsOf, type ExploredRun, type Plan, type Positions } from './plan.ts';
 

@@ -4,7 +4,7 @@ import type { Control } from '../../sim/scenario/resolve-explore.ts';
 import type { Shift } from '../../sim/study/denominators.ts';
 import { labelOfMetric } from '../figures/names.ts';
 import { leadWithShift } from '../figures/shifts.ts';
-import { explainChangedDemand } from './demand.ts';
+import { explainIncomparable, INVALID_RUNS } from './comparability.ts';
 import {
   changeOf,
   directionOf,
@@ -20,7 +20,9 @@ import {
 } from './effects.ts';
 import {
   formatPosition,
+  hasInvalidRun,
   labelOfCluster,
+  listValidRuns,
   type ExploredRun,
   type PairedRuns,
   type Plan,
@@ -98,7 +100,9 @@ function withShiftedLast(
 }
 
 /** Says at which positions clusters leave or fail. If none does, it says where each metric is highest and lowest. */
-export function describeRange(plan: Plan, { control, runs }: Scan): RangeFinding[] {
+export function describeRange(plan: Plan, scan: Scan): RangeFinding[] {
+  const { control } = scan;
+  const runs = listValidRuns(scan);
   const events = listEvents(plan, runs.flat()).map(({ clause, monthIn }) => {
     const happens = (run: RunOutline): boolean => monthIn(run) !== undefined;
     const ever = [...runs.keys()].filter((at) => runs[at].some(happens));
@@ -146,6 +150,7 @@ export function describeEvents(plan: Plan, { baseline, chosen }: PairedRuns): st
 /** Describes the runs with the chosen settings, and their differences from the baseline. */
 export function describeChoice(plan: Plan, runs: PairedRuns): string[] {
   const { baseline, chosen } = runs;
+  if (hasInvalidRun([...baseline, ...chosen])) return [INVALID_RUNS];
   if (baseline !== chosen && chosen.every(({ digest }, i) => digest === baseline[i].digest))
     return ['These settings change nothing: every run equals the baseline.'];
   const events = describeEvents(plan, runs);
@@ -179,7 +184,7 @@ function describeLevy({ clusters, currency }: Plan, runs: readonly ExploredRun[]
 
 /** Names the groups with the largest gains and losses: clusters, or in a single cluster its quintiles of income and use. */
 function describeGains(plan: Plan, runs: PairedRuns): string[] {
-  const changedDemand = explainChangedDemand(runs);
+  const changedDemand = explainIncomparable(runs);
   if (changedDemand !== null) return [changedDemand];
   const byCluster = gainsByCluster(plan, runs);
   const byQuintile = [...gainsByIncome(runs), ...gainsByUse(runs)].map(({ label, band }) => ({

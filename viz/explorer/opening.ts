@@ -5,16 +5,19 @@ import { counted } from '../figures/chart.ts';
 import { rank, type Finding } from '../words/ranking.ts';
 import { describeShortfall, findShortfall } from '../words/shortfalls.ts';
 import { describeDecision } from './decision.ts';
+import { INVALID_RUNS } from './comparability.ts';
 import { describeChoice, describeEvents, describeRange } from './findings.ts';
-import type { ExploredRun, PairedRuns, Plan, Scan } from './plan.ts';
+import { hasInvalidRun, type ExploredRun, type PairedRuns, type Plan, type Scan } from './plan.ts';
 
 const MAX_EVENTS = 4;
 
 /** `scan` is given until a slider moves, so that the opening says what its range holds. */
 export function summarizeChoice(plan: Plan, runs: PairedRuns, scan?: Scan): Opening<string> {
+  const findings = describeShortfalls(runs.chosen);
+  if (hasInvalidRun([...runs.baseline, ...runs.chosen]))
+    return { what: [...rank(findings).map(({ text }) => text), INVALID_RUNS], why: [], also: [], checks: [] };
   const decision = describeDecision(runs);
   const events = describeEvents(plan, runs).slice(0, MAX_EVENTS);
-  const findings = describeShortfalls(runs.chosen);
   if (events.length > 0) findings.push({ matter: 'loss', text: events.join(' ') });
   if (decision !== null) findings.push({ matter: 'decision', text: decision.what.join(' ') });
   const [ofRange] = scan === undefined ? [] : describeRange(plan, scan);

@@ -34,7 +34,10 @@ export interface Plan {
 }
 
 /** The part of a run that is kept for every position of a slider. */
-export type RunOutline = Pick<AggregateResult, 'measurements' | 'events' | 'warnings' | 'reasons'>;
+export type RunOutline = Pick<
+  AggregateResult,
+  'measurements' | 'events' | 'warnings' | 'typedWarnings' | 'reasons'
+>;
 
 export interface ExploredRun extends AggregateResult {
   readonly marks: readonly Mark[];
@@ -60,6 +63,15 @@ export interface Scan {
   readonly runs: readonly (readonly RunOutline[])[];
   /** The reason why a position is invalid. */
   readonly errors: ReadonlyMap<number, string>;
+}
+
+export function hasInvalidRun(runs: readonly RunOutline[]): boolean {
+  return runs.some(({ typedWarnings = [] }) => typedWarnings.some(({ type }) => type === 'invalid'));
+}
+
+/** Returns the runs at each position. A position gets none if the figures of one are invalid. */
+export function listValidRuns({ runs }: Scan): Scan['runs'] {
+  return runs.map((own) => (hasInvalidRun(own) ? [] : own));
 }
 
 /** Returns the overrides of the sliders that have left their baselines. */

@@ -6,6 +6,7 @@ import type { AggregateResult } from '../../sim/aggregate/simulation.ts';
 import type { TariffChoice, TariffVote } from '../../sim/aggregate/tariff-choices.ts';
 import { FIRST_TARIFF } from '../../sim/aggregate/tariff-name.ts';
 import type { TariffOutlook } from '../../sim/aggregate/tariff-outlook.ts';
+import { findShortfall } from '../words/shortfalls.ts';
 import type { Selection } from './board-selection.ts';
 import { nameRow, WITHHELD, type BoardRow, type BoardTable } from './board-table.ts';
 import { counted } from './chart.ts';
@@ -62,14 +63,17 @@ export function describeOutlook(
       ...(areSound(asWritten) ? describeDecisions(asWritten, cluster) : []),
       ...[...imposed].flatMap(([name, runs]) => describeInsolvency(runs, cluster, name)),
       ...(rows.some(({ cells }) => cells.includes(NO_RESULT))
-        ? [`“${capitalize(NO_RESULT)}” means that some simulations stopped early or failed a check.`]
+        ? [
+            `“${capitalize(NO_RESULT)}” means that some simulations stopped early, gave invalid figures or violated an invariant.`,
+          ]
         : []),
     ],
   };
 }
 
+/** A run that only missed an expectation still has right figures. */
 function areSound(runs: Runs): boolean {
-  return runs.every(({ verdict }) => verdict === 'pass');
+  return runs.map(findShortfall).every((one) => one === undefined || one.matter === 'expectation');
 }
 
 function monthsOf({ months }: AggregateResult, cluster: string): MonthRecord[] {

@@ -11,8 +11,9 @@ export interface Vote {
   readonly elected?: readonly string[] | undefined;
 }
 
+/** Leaves out that a run was stopped early, which its length shows. */
 export function compareVerdicts(runs: Pair<JudgedRun>): Finding[] {
-  const shortfalls = runs.map(findShortfall);
+  const shortfalls = runs.map(findShortfall).map((one) => (one?.isMinor ? undefined : one));
   const [a, b] = shortfalls;
   if (a !== undefined && a.predicate === b?.predicate) return [{ ...a, text: `Both runs ${a.predicate}.` }];
   return shortfalls.flatMap((one, i) =>

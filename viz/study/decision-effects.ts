@@ -90,7 +90,7 @@ export function describeChangedDecisions(
   const variant = greatest(variants.keys(), (i) => variants[i].changedDecisions?.[part] ?? 0)!;
   const changed = variants[variant].changedDecisions;
   if (changed === undefined || changed[part] === 0) return '';
-  const subject = part === 'winners' ? 'election winners' : 'decisions';
+  const subject = part === 'winners' ? 'election winners' : 'outcomes of votes';
   const base = findBaselines(variants)[variant];
   const winners = (part === 'winners' ? [base, variant] : []).map(
     (i) => ` With ${nameOf(i)}, ${describeWinners(study, [variants[i]]) || 'nobody is elected'}.`,

@@ -170,6 +170,14 @@ describe("the board's ranges", function () {
     expect(outlook.notes.join()).to.contain("“metered” breaks the protocol's limit on price rises");
   });
 
+  it('are kept if the simulations only miss an expectation', () => {
+    const outage = 'faults: [{ at: 2mo, for: 10d, crash: [town/gpu-1] }]\nexpect: { okAtLeast: 100% }\n';
+    expect(simulateAggregate(loadCooperative(outage + COOPERATIVE)).verdict).to.equal('violated');
+    expect(Object.values(cellsOf(clusterFor(outage + COOPERATIVE).outlook)).flat()).not.to.include(
+      'no result',
+    );
+  });
+
   it('are left out for a tariff under which a simulation does not pass', () => {
     const { outlook } = clusterFor(withTariffs('vast: { from: 3mo, fixed: 90000000EUR }'));
     expect(cellsOf(outlook)['vast'].slice(2)).to.deep.equal(['no result', 'no result', 'no result']);

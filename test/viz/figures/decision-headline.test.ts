@@ -65,7 +65,7 @@ describe('decisions in a study', () => {
       );
     }
     expect(output('compare a.yaml b.yaml --seeds 1..5 --jobs 1'))
-      .to.match(/^The decisions differ between .* under 5 of 5 seeds\. No tested mean differs/)
+      .to.match(/^The outcomes of votes differ between .* under 5 of 5 seeds\. No tested mean differs/)
       .and.not.include('no outcome differs');
   });
 

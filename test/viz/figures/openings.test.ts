@@ -9,7 +9,7 @@ import { compactResultOf, type CompactResult } from '../../../sim/study/results.
 import { executeRun } from '../../../sim/study/stored-run.ts';
 import { gainsByCluster, gainsByIncome, hasValue } from '../../../viz/explorer/effects.ts';
 import { describeRun, Explorable } from '../../../viz/explorer/explorable.ts';
-import { describeChoice } from '../../../viz/explorer/findings.ts';
+import { describeChoice, describeRange } from '../../../viz/explorer/findings.ts';
 import { summarizeChoice } from '../../../viz/explorer/opening.ts';
 import type { PairedRuns, Plan } from '../../../viz/explorer/plan.ts';
 import type { AggregateRun } from '../../../viz/figures/aggregate-charts.ts';
@@ -78,6 +78,21 @@ describe('an opening, when clusters leave and tariffs change', () => {
     const { what, also } = summarizeRun(runs.chosen[0]);
     expect(what[0].text).to.match(/^During the run, capital left the federation in month 12/);
     expect(also[0].text).to.include("replaced today's tariff");
+  });
+
+  it('of the explorer rests on no invalid run', () => {
+    const typedWarnings = [{ type: 'invalid', kind: 'test', text: 'the cause' } as const];
+    const chosen = runs.chosen.with(0, { ...runs.chosen[0], verdict: 'unknown', typedWarnings });
+    const { what, also } = summarizeChoice(plan, { ...runs, chosen });
+    expect([...what, ...also].join(' '))
+      .to.match(/^1 of 3 runs gave invalid figures: the cause\./)
+      .and.not.include('leaves');
+    const scan = { control: plan.controls[0], runs: [runs.baseline, chosen], errors: new Map() };
+    expect(
+      describeRange(plan, scan)
+        .map(({ text }) => text)
+        .join(' '),
+    ).not.to.match(/leaves|20\s%/);
   });
 
   it('puts a failed check before them, and tells an expectation from an invariant', () => {

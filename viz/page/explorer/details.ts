@@ -10,7 +10,7 @@ import {
   shiftOf,
   valueOf,
 } from '../../explorer/effects.ts';
-import { explainChangedDemand } from '../../explorer/demand.ts';
+import { explainIncomparable } from '../../explorer/comparability.ts';
 import { describeCoverage } from '../../explorer/findings.ts';
 import {
   settingsOf,
@@ -59,7 +59,7 @@ export function clusterTables({ clusters, currency }: Plan, runs: PairedRuns): H
     ['cluster', `monthly income, ${currency}`, ...metrics],
     figures,
   );
-  if (sides.length === 1 || !hasIncomes(runs.baseline[0]) || explainChangedDemand(runs) !== null)
+  if (sides.length === 1 || !hasIncomes(runs.baseline[0]) || explainIncomparable(runs) !== null)
     return [totals];
   const rows = clusters.map(({ name, label }) => [
     markShift(shiftOf(sides, `${name}: consumer surplus, ${currency}`), label),

@@ -1,7 +1,7 @@
 /** The policy explorer: sliders beside the results of the chosen settings and of the baseline. */
 import { gainsChart, monthsCharts, rangeChart } from '../../explorer/charts.ts';
 import { listWinners } from '../../explorer/decision.ts';
-import { explainChangedDemand } from '../../explorer/demand.ts';
+import { explainIncomparable } from '../../explorer/comparability.ts';
 import {
   gainsByCluster,
   gainsByGroup,
@@ -19,7 +19,13 @@ import {
 } from '../../explorer/findings.ts';
 import { summarizeChoice } from '../../explorer/opening.ts';
 import { noteShift } from '../../figures/shifts.ts';
-import { formatPosition, type PairedRuns, type Plan } from '../../explorer/plan.ts';
+import {
+  formatPosition,
+  hasInvalidRun,
+  listValidRuns,
+  type PairedRuns,
+  type Plan,
+} from '../../explorer/plan.ts';
 import { counted } from '../../figures/chart.ts';
 import { explainIncomes } from '../../figures/incomes.ts';
 import { QUANTITIES } from '../../figures/months.ts';
@@ -235,9 +241,10 @@ export class ExplorerPage {
         .filter((name) => hasValue([...runs.baseline, ...runs.chosen], name))
         .map((name) => headlineCard(name, runs)),
     );
+    if (hasInvalidRun([...runs.baseline, ...runs.chosen])) parts.headlines.replaceChildren();
     this.drawMonths(runs);
     const obstacle = isChanged
-      ? explainChangedDemand(runs)
+      ? explainIncomparable(runs)
       : 'Change a setting to compare it with the baseline.';
     if (obstacle !== null) parts.gains.replaceChildren(element('p', 'muted', obstacle));
     else if (plan.clusters.length > 0) this.drawGains(runs);
@@ -299,7 +306,7 @@ export class ExplorerPage {
       listOf(describeRange(plan, scan).map(itemOf), 'lead'),
       element('p', 'muted', progress),
     ]);
-    const metrics = plan.metrics.filter((name) => hasValue(scan.runs.flat(), name));
+    const metrics = plan.metrics.filter((name) => hasValue(listValidRuns(scan).flat(), name));
     parts.range.parentElement!.hidden = metrics.length === 0;
     showCharts(
       parts.range,

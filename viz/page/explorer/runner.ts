@@ -104,8 +104,8 @@ export class Runner {
     const isOfRange = this.range.includes(series);
     if ('error' in reply) series.error = reply.error;
     else {
-      const { measurements, events, warnings, reasons } = reply.result;
-      series.runs.push(isOfRange ? { measurements, events, warnings, reasons } : reply.result);
+      const { measurements, events, warnings, typedWarnings = [], reasons } = reply.result;
+      series.runs.push(isOfRange ? { measurements, events, warnings, typedWarnings, reasons } : reply.result);
     }
     this.running = undefined;
     this.onProgress(isOfRange ? 'range' : 'choice');

@@ -1,10 +1,13 @@
 /**
- * Detects settings that change the people instead of a policy. Someone who wants fewer answers has less surplus under
- * any policy, so such a difference from the baseline is neither a gain nor a loss.
+ * Detects runs whose differences from the baseline are neither gains nor losses. For example, a setting can change the
+ * people instead of a policy, and someone who wants fewer answers has less surplus under any policy.
  */
 import { groups, sum } from 'd3-array';
 import type { ResolvedScenario } from '../../sim/scenario/resolved.ts';
-import type { ExploredRun, PairedRuns } from './plan.ts';
+import { hasInvalidRun, type ExploredRun, type PairedRuns } from './plan.ts';
+
+export const INVALID_RUNS =
+  'No findings are drawn, because these runs or those of the baseline have invalid figures.';
 
 /** Demand is rounded to whole requests in each cohort. */
 const TOLERANCE = 0.001;
@@ -43,8 +46,9 @@ function hasSameDemand(one: ExploredRun, other: ExploredRun): boolean {
   });
 }
 
-/** Returns a sentence if the chosen settings change people's demand or the months that count, and otherwise null. */
-export function explainChangedDemand({ baseline, chosen }: PairedRuns): string | null {
+/** Returns the reason why differences from the baseline are no gains or losses, or null if they are. */
+export function explainIncomparable({ baseline, chosen }: PairedRuns): string | null {
+  if (hasInvalidRun([...baseline, ...chosen])) return INVALID_RUNS;
   // People also leave and cash also moves without any change, so only the same months can be compared.
   if (chosen.some((run, i) => run.period !== baseline[i].period))
     return 'These runs cover other months than the baseline, so differences from it are not gains or losses from a policy.';
