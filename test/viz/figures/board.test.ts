@@ -171,7 +171,8 @@ describe("the board's ranges", function () {
   });
 
   it('are kept if the simulations only miss an expectation', () => {
-    const outage = 'faults: [{ at: 2mo, for: 10d, crash: [town/gpu-1] }]\nexpect: { okAtLeast: 100% }\n';
+    const outage =
+      'faults: [{ at: 2mo, for: 10d, crash: [town/gpu-1, town/gpu-2] }]\nexpect: { okAtLeast: 100% }\n';
     expect(simulateAggregate(loadCooperative(outage + COOPERATIVE)).verdict).to.equal('violated');
     expect(Object.values(cellsOf(clusterFor(outage + COOPERATIVE).outlook)).flat()).not.to.include(
       'no result',

@@ -218,7 +218,6 @@ describe('the policy explorer @browser', function () {
       values: [1, 5, 9],
     });
     Object.assign(written.clusters.capital, { operators: { count: 9, threshold: 1 } });
-    Object.assign(written.users[0], { cancelled: '10%' });
     const controls = { count: control('count'), threshold: control('threshold') };
     await exportText(
       'own',
@@ -238,7 +237,7 @@ describe('the policy explorer @browser', function () {
       await online.waitForSelector(`${at('thresholds')}:has-text("At 1: nothing was run")`);
       await online.click(at('reset'));
       await choiceIs('done', online);
-      expect(await online.textContent(at('findings'))).to.match(/Warning: users\.cancel.*2 of 2 runs/);
+      expect(await online.textContent(at('findings'))).to.match(/Warning: capital, baseline.*2 of 2 runs/);
       expect(await online.textContent('h1')).to.equal(MARKUP);
       expect(await online.locator('#injected').count()).to.equal(0);
     } finally {
