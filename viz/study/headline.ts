@@ -342,7 +342,7 @@ function describeChange(
     also.unshift(
       ` The effect reverses with ${nameOf(opposite.variant)} (${formatSigned(opposite.difference.mean)}).`,
     );
-  const isWarned = [base, variant].some((i) => (variants[i].warnings ?? []).length > 0);
+  const hasResults = [base, variant].some((i) => variants[i].warnings?.some(({ type }) => type === 'result'));
   const shift = findVariantShift(metric, [variants[base], variants[variant]]);
   return [
     shift === undefined ? openWith(metric) : `As ${describeShift(shift)}, ${subjectOf(metric)}`,
@@ -353,7 +353,7 @@ function describeChange(
     describeCounterpart(study, change),
     ...clusters.map((one) => describeCluster(study, change, one)),
     ...also,
-    isWarned ? ' These runs have warnings.' : '',
+    hasResults ? ' These runs also have the results listed below.' : '',
   ].join('');
 }
 
