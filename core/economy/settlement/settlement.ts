@@ -106,7 +106,7 @@ function findAccountState(
   step: SettlementStep,
   account: Account,
   { from }: Envelope,
-  isOwn = isOwnBridge(step, from),
+  isOwn = isOwnBridge,
 ): AccountState | null {
   const { node } = step;
   const { left, right } = account;
@@ -114,8 +114,8 @@ function findAccountState(
   const agreement = held.get(left === own ? right : left);
   if (![left, right].includes(own) || left > right || agreement === undefined)
     countRefusal(node, REFUSAL_MISPLACED);
-  else if (!isOwn && !isParty(step, account, from)) countRefusal(node, REFUSAL_UNPEERED);
-  else if (isOwn || mayPartnerName(step, account, agreement)) return openAccount(step, account);
+  else if (!isOwn(step, from) && !isParty(step, account, from)) countRefusal(node, REFUSAL_UNPEERED);
+  else if (isOwn(step, from) || mayPartnerName(step, account, agreement)) return openAccount(step, account);
   else countRefusal(node, REFUSAL_MISPLACED);
   return null;
 }
@@ -162,8 +162,8 @@ export const settlement: Feature<Settlement, SettlementRecord> = {
       costUs: 200,
       sentBy: 'anybody',
       on(step, copy: BatchCopy, envelope) {
-        const isFromOwn = copy.signature === null ? isOwnRecorder : isOwnBridge;
-        const held = findAccountState(step, copy.batch.account, envelope, isFromOwn(step, envelope.from));
+        const isOwn = copy.signature === null ? isOwnRecorder : isOwnBridge;
+        const held = findAccountState(step, copy.batch.account, envelope, isOwn);
         if (held !== null) onBatchCopy(step, held, copy, envelope.from);
       },
     },
