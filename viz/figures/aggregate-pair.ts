@@ -12,7 +12,7 @@ import { byMonth, denominatorOf, findMonthlyShift, QUANTITIES, type Quantity } f
 import { listSome, unnumbered } from './names.ts';
 import { leadWithShift, noteShift } from './shifts.ts';
 import { formatFigure } from '../../formats/quantity-text.ts';
-import { compareVerdicts, compareVotes } from '../pair/outcomes.ts';
+import { compareVerdicts, compareVotes } from '../words/contrasts.ts';
 import { MINOR_CHANGE, MINOR_SHARE, rank, type Matter } from '../words/ranking.ts';
 
 export interface AggregatePair {

@@ -5,7 +5,7 @@ import type { Summary } from '../../sim/record/summary.ts';
 import { findShift } from '../../sim/study/denominators.ts';
 import { formatFigure } from '../../formats/quantity-text.ts';
 import { MINOR_CHANGE, MINOR_SHARE, rank, type Ranked } from '../words/ranking.ts';
-import { compareVerdicts, compareVotes, type Vote } from './outcomes.ts';
+import { compareVerdicts, compareVotes, type Vote } from '../words/contrasts.ts';
 
 interface Target {
   readonly view: string;

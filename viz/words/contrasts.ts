@@ -1,8 +1,8 @@
 /** Compares the verdicts, elections and votes of two runs of either fidelity. */
 import type { Pair } from '../../sim/run/divergence.ts';
-import { listOf } from '../words/lists.ts';
-import type { Finding } from '../words/ranking.ts';
-import { describeShortfall, findShortfall, type JudgedRun } from '../words/shortfalls.ts';
+import { listOf } from './lists.ts';
+import type { Finding } from './ranking.ts';
+import { describeShortfall, findShortfall, type JudgedRun } from './shortfalls.ts';
 
 export interface Vote {
   readonly body: string;
