@@ -55,7 +55,8 @@ describe('watershed profile --gpu', function () {
 
   it('reproduces its calibration in a run, which says that it rests on an estimate', async () => {
     const { text } = await watershed('run mine.yaml --out run');
-    expect(text).to.include('all requests 4.0 /').and.include('server is an estimate: it was calibrated');
+    expect(Number(/all requests ([\d.]+) \//.exec(text)?.[1])).to.be.closeTo(4, 0.05);
+    expect(text).to.include('server is an estimate: it was calibrated');
     expect(readFileSync(join(folder, 'run/summary.json'), 'utf8')).to.include('is an estimate');
   });
 

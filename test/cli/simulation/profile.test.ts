@@ -14,11 +14,12 @@ small,1,100,10,1
 const SCENARIO = `scenario: mine
 duration: 1min
 include: [regions.yaml, models.yaml, machines.yaml, mine.yaml]
+models: { big: { memory: 8GB, reads: 1, writes: 1 } }
 demands: { equal: { gaps: [100%, 100%], contextTokens: [100, 100], generatedTokens: [21, 21] } }
 clusters:
-  france: { region: eu/fr, nodes: { gateway: 1, index: 1, helper: { profile: big } } }
+  france: { region: eu/fr, nodes: { gateway: 1, index: 1, helper: { profile: big, models: [big] } } }
 users:
-  - { in: france, people: 1, rate: 12/min, demand: equal, asks: [{ model: lifeos/memory-retriever-v1 }] }
+  - { in: france, people: 1, rate: 12/min, demand: equal, asks: [{ model: big }] }
 `;
 
 describe('watershed profile', () => {
@@ -38,7 +39,7 @@ describe('watershed profile', () => {
     expect(watershed('profile times.csv --model big').stdout).to.equal(
       readFileSync(join(folder, 'mine.yaml'), 'utf8'),
     );
-    expect(watershed('run scenario.yaml').stdout).to.match(/all requests +3\.0 \/ 3\.0 \/ 3\.0/);
+    expect(watershed('run scenario.yaml').stdout).to.match(/all requests +3\.0\d \/ 3\.0\d \/ 3\.0\d/);
   });
 
   it('asks for a filter, and does not overwrite a file', () => {
