@@ -30,7 +30,9 @@ export async function diagnoseFederation(nodes: readonly DiagnosedNode[]): Promi
   const unnoticed = stopped
     .filter(({ id }) => !problems.some(({ cause, absent }) => cause !== undefined && absent?.includes(id)))
     .map((node) => error('process', `${node.name} is not running.`, adviseStart([node])));
-  const all = [...unnoticed, ...problems];
+  // Other clusters see only the effects of an outage, so its cause comes first.
+  const outages = problems.filter(({ cause }) => cause !== undefined);
+  const all = [...unnoticed, ...outages, ...problems.filter(({ cause }) => cause === undefined)];
   return all.sort((left, right) => +(left.severity === 'warning') - +(right.severity === 'warning'));
 }
 

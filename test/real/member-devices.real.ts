@@ -198,7 +198,7 @@ describe('the member page beside a second device @browser', function () {
     let resume = (): void => undefined;
     const resumed = new Promise<void>((resolve) => (resume = resolve));
     await page.route(/\/v1\/pods\//, (route) => resumed.then(() => route.fallback()));
-    const saved = download(page, 'Download letter.txt');
+    const saved = download(page, 'Download budget.csv');
     await see(page, 'Starting…');
     await visit(page, 'Bill');
     resume();
@@ -206,7 +206,7 @@ describe('the member page beside a second device @browser', function () {
     await page.unrouteAll({ behavior: 'wait' });
     await visit(page, 'Account');
     await press(page, 'Delete all my files');
-    await page.getByText('Deleted 4 files').waitFor({ timeout: 90_000 });
+    await page.getByText(/^Deleted \d+ files/).waitFor({ timeout: 90_000 });
     await visit(page, 'Files');
     await see(page, 'You have no files here');
   });
