@@ -225,15 +225,16 @@ describe('the dashboard server', () => {
     }
   });
 
-  it('keeps serving the original run after its folder is replaced', async () => {
+  it('keeps serving the original run until its folder has another complete one', async () => {
     const source = copyOf('replaced');
     const view = await serveView({ source, port: 0, pageFolder });
     try {
       rmSync(source, { recursive: true });
-      recordRun(source, tinyScenario(), 1);
       const node = headerOf(tinyScenario()).nodes[0].name;
       for (const path of ['summary', 'frames', 'requests', `why?subject=node&name=${node}`])
         expect(await get(`api/${path}`, view), path).to.deep.equal(await get(`api/${path}`));
+      const { digest } = recordRun(source, tinyScenario(), 1);
+      expect(await (await fetch(`${view.url}api/summary`)).json()).to.include({ digest });
     } finally {
       await view.close();
     }

@@ -38,7 +38,7 @@ describe('tariffs from flags and files', () => {
     );
     const expected = { ...LAST, fixedMicros: 3_500_000, blocks, jobsPpm: 350_000, storageMicros: 100 };
     for (const wanted of [typed, file]) expect(readPrices(wanted, LAST)).to.deep.equal(expected);
-    expect(describeTariff(expected).slice(0, 5)).to.deep.equal([
+    expect(describeTariff(expected).slice(0, 6)).to.deep.equal([
       '3.50 EUR a month',
       '20 answers a day are free',
       '0.002 EUR for a thousand tokens up to 100,000 a month',
