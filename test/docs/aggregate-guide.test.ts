@@ -89,7 +89,7 @@ describeLong('the guide to aggregate mode', function () {
     expect((100 * requests.ok) / requests.total).to.be.closeTo(expected, 5);
   });
 
-  it("finds the tariffs that the reference on tariff votes reports", () => {
+  it('finds the tariffs that the reference on tariff votes reports', () => {
     const printed = watershed(
       'sweep metering.yaml --set aggregate.spread=0%,10%,20%,50% --seeds 1..10 --metrics adopted',
     );

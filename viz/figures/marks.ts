@@ -67,7 +67,7 @@ function markFaults({ faults, aggregate }: ResolvedScenario, months: number): Ma
   }));
 }
 
-/** Runs of earlier releases can have faults that are now refused. */
+/** A saved scenario can have faults that aggregate mode does not model. */
 export function labelOfOutage(fault: ResolvedFault): string {
   return (
     labelOfFault(fault) + (checkFault(fault).some(({ refusal }) => refusal) ? ', not fully simulated' : '')

@@ -1,6 +1,5 @@
 /** Reloads a page of `watershed view` when a rerun has replaced its results. */
 import type { ResultsState } from '../../data/results-state.ts';
-import { element } from '../elements.ts';
 import './follow-results.css';
 
 const POLL_MS = 1_000;
@@ -18,7 +17,8 @@ export function showNewResults(): void {
 }
 
 async function watch(version: string): Promise<void> {
-  const banner = element('p', 'results-notice');
+  const banner = document.createElement('p');
+  banner.className = 'results-notice';
   banner.role = 'status';
   banner.dataset['test'] = 'results-notice';
   for (;;) {
