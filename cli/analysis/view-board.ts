@@ -3,7 +3,7 @@ import { simulateAggregate, type AggregateResult } from '../../sim/aggregate/sim
 import { simulateOutlook } from '../../sim/aggregate/tariff-outlook.ts';
 import { ViewError } from '../../viz/data/view.ts';
 import { boardOf, listBoardChoices, type Board } from '../../viz/figures/board.ts';
-import { MIN_MEMBERS } from '../../viz/figures/disclosure.ts';
+import { MIN_MEMBERS } from '../../sim/aggregate/bill-dependents.ts';
 import { serveSite, type Site } from '../../viz/server.ts';
 import { readAggregateRun, readScenario } from '../../viz/study/aggregate-reader.ts';
 import { resultsHtml } from '../../viz/study/report-file.ts';

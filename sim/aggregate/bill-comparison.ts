@@ -1,5 +1,7 @@
 /** Compares the members' bills under some tariffs with their bills under today's tariff. */
+import { compareTexts } from '../../core/kernel/texts.ts';
 import { sumOf } from '../base/arithmetic.ts';
+import { findIsolatedMembers } from './bill-combinations.ts';
 import { Dependents, type Population, type UseCharges } from './bill-dependents.ts';
 import { quintilesOfCohort } from './cohorts.ts';
 import { MICROS } from './context.ts';
@@ -51,6 +53,8 @@ export interface BillComparison {
   readonly exposure: Exposure;
   /** The further exposure together with each earlier tariff of the list. */
   readonly jointExposures: readonly Exposure[];
+  /** The further exposure at today's use, together with all tariffs whose names sort earlier. */
+  readonly combinedExposure: readonly Population[];
 }
 
 export function compareBills(
@@ -67,6 +71,9 @@ export function compareBills(
     atSameUse: useChargesOf(tariff, forecasts[i], 'sameUseMicros'),
     after: useChargesOf(tariff, forecasts[i], 'billMicros'),
   }));
+  const byName = [...tariffs.keys()].sort((a, b) => compareTexts(tariffs[a].name, tariffs[b].name));
+  const sums = [before, ...byName.map((i) => charges[i].atSameUse)].map(({ micros }) => micros);
+  const [, ...isolated] = findIsolatedMembers(sums, coinMicros);
   return charges.map(({ atSameUse, after }, i) => ({
     cohorts: cohorts.map((places) => {
       const { group, cohort, useHalf, incomeHalf } = use.members[places[0]];
@@ -88,6 +95,7 @@ export function compareBills(
         ...dependents.ofDifferences([atSameUse], [other.after]),
       ],
     })),
+    combinedExposure: dependents.ofSets(isolated[byName.indexOf(i)]),
   }));
 }
 

@@ -3,6 +3,13 @@
  * page needs these counts to protect small groups. Fixed charges are public, so only charges for use count.
  */
 
+/** The fewest members that an amount on the board's page may describe. */
+export const MIN_MEMBERS = 5;
+
+export function isFew(count: number): boolean {
+  return count > 0 && count < MIN_MEMBERS;
+}
+
 /** The charges for use behind one sum of bills. */
 export interface UseCharges {
   /** By member. */
@@ -33,6 +40,10 @@ export class Dependents {
   /** Returns the members who remain if one of `some` is subtracted from one of `others`. */
   ofDifferences(some: readonly UseCharges[], others: readonly UseCharges[]): Population[] {
     return some.flatMap((one) => others.flatMap((other) => this.ofDifference(one, other)));
+  }
+
+  ofSets(sets: readonly (readonly number[])[]): Population[] {
+    return this.count(sets.map((members) => new Set(members)).map((set) => (member) => set.has(member)));
   }
 
   private ofDifference(one: UseCharges, other: UseCharges): Population[] {

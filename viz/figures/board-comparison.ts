@@ -14,7 +14,8 @@ import { countPayers, describePrices } from './bills.ts';
 import { isSafeAlone, type Selection } from './board-selection.ts';
 import { nameRow, WITHHELD, type BoardRow, type BoardTable } from './board-table.ts';
 import { counted } from './chart.ts';
-import { isFew, maskCount, maskCounts, MIN_MEMBERS } from './disclosure.ts';
+import { isFew, MIN_MEMBERS } from '../../sim/aggregate/bill-dependents.ts';
+import { maskCount, maskCounts } from './disclosure.ts';
 import { quoteTariff } from './names.ts';
 
 function formatSum(tariff: ComparedTariff, field: Parameters<typeof totalOf>[1]): string {
@@ -78,7 +79,7 @@ function describeUnlisted({ tariffs, votes }: TariffChoice): string[] {
 }
 
 function explainWithheld(tariff: ComparedTariff): string {
-  const together = isSafeAlone(tariff) ? "together with another tariff's " : '';
+  const together = isSafeAlone(tariff) ? 'together with those under other tariffs ' : '';
   return `The bills under ${quoteTariff(tariff.name)} are withheld, because ${together}they could reveal those of fewer than ${MIN_MEMBERS} members.`;
 }
 

@@ -10,7 +10,7 @@ import { findShortfall } from '../words/shortfalls.ts';
 import type { Selection } from './board-selection.ts';
 import { nameRow, WITHHELD, type BoardRow, type BoardTable } from './board-table.ts';
 import { counted } from './chart.ts';
-import { isFew, MIN_MEMBERS } from './disclosure.ts';
+import { isFew, MIN_MEMBERS } from '../../sim/aggregate/bill-dependents.ts';
 import { capitalize, quoteTariff } from './names.ts';
 import { describeRefusals, votersOf } from './tariff-decision.ts';
 

@@ -1,10 +1,10 @@
 /** Selects the tariffs and splits whose amounts the board's page can show together. */
 import { ascending, greatest, sum } from 'd3-array';
 import type { Exposure } from '../../sim/aggregate/bill-comparison.ts';
-import type { Population } from '../../sim/aggregate/bill-dependents.ts';
 import type { ComparedTariff, TariffChoice } from '../../sim/aggregate/tariff-choices.ts';
 import { countMembers, splitCohorts, type Grain, type Part, type Split } from './bills.ts';
-import { isFew, mergeSmallParts, MIN_MEMBERS, resistsSubtraction } from './disclosure.ts';
+import { isFew, MIN_MEMBERS, type Population } from '../../sim/aggregate/bill-dependents.ts';
+import { mergeSmallParts, resistsSubtraction } from './disclosure.ts';
 
 /** In a smaller cluster, most fifths would have to be merged, so halves are tried first. */
 const LEAST_FOR_FIFTHS = 10 * MIN_MEMBERS;
@@ -51,7 +51,11 @@ export function selectTariffs({ tariffs }: TariffChoice): Selection {
   const safe: ComparedTariff[] = [];
   const populations: Population[] = [];
   for (const tariff of tariffs.toSorted((a, b) => ascending(a.name, b.name))) {
-    const added = [...populationsOf(tariff), ...safe.flatMap((other) => jointly(tariff, other).atSameUse)];
+    const added = [
+      ...populationsOf(tariff),
+      ...tariff.combinedExposure,
+      ...safe.flatMap((other) => jointly(tariff, other).atSameUse),
+    ];
     if (!areSafe(added)) continue;
     safe.push(tariff);
     populations.push(...added);

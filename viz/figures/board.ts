@@ -19,7 +19,7 @@ import { describeOutlook } from './board-outlook.ts';
 import { selectSplits, selectTariffs } from './board-selection.ts';
 import type { BoardTable } from './board-table.ts';
 import { counted } from './chart.ts';
-import { MIN_MEMBERS } from './disclosure.ts';
+import { MIN_MEMBERS } from '../../sim/aggregate/bill-dependents.ts';
 import { explainIncomes } from './incomes.ts';
 import { listSplits } from './tariff-decision.ts';
 

@@ -5,15 +5,9 @@
  * as those with a charge for use for a sum of bills, or those whose charge changes for the difference of two sums.
  */
 import { least, sum } from 'd3-array';
-import type { Population } from '../../sim/aggregate/bill-dependents.ts';
+import { isFew, MIN_MEMBERS, type Population } from '../../sim/aggregate/bill-dependents.ts';
 import type { Part } from './bills.ts';
 import { formatNumber } from '../../formats/quantity-text.ts';
-
-export const MIN_MEMBERS = 5;
-
-export function isFew(count: number): boolean {
-  return count > 0 && count < MIN_MEMBERS;
-}
 
 /**
  * Merges parts until none has from one to four members of any population. Ordered parts merge with a neighbour. Others

@@ -278,6 +278,24 @@ describe("the board's amounts", function () {
       expect(clusterFor(withTariffs(...order)).breakdowns.map(({ name }) => name)).to.deep.equal(['plain']);
   });
 
+  it('are withheld if three sums together isolate the heaviest or the lightest member', () => {
+    const rows = range(60).map((i) => ({ group: 'homes', use: 300 + ((i * i * 7) % 911), income: 2_000 }));
+    const shown = (use: number, last: string): string[] => {
+      const text = withTariffs(
+        'a: { from: 3mo, fixed: 4EUR, blocks: [{ price: 0.013EUR }] }',
+        'b: { from: 3mo, fixed: 4EUR, blocks: [{ upTo: 700000, price: 0.01EUR }, { price: 0.02EUR }] }',
+        `c: { from: 3mo, fixed: 4EUR, blocks: ${last} }`,
+      );
+      return clusterFor(text, rows.with(0, { ...rows[0], use })).breakdowns.map(({ name }) => name);
+    };
+    const top = '[{ upTo: 700000, price: 0.01EUR }, { upTo: 5000000, price: 0.03EUR }, { price: 0.05EUR }]';
+    const bottom =
+      '[{ upTo: 200000, price: 0.002EUR }, { upTo: 700000, price: 0.01EUR }, { price: 0.03EUR }]';
+    for (const last of [top, bottom]) expect(shown(500, last)).to.deep.equal(['a', 'b', 'c']);
+    expect(shown(9_000, top)).to.deep.equal(['a', 'b']);
+    expect(shown(40, bottom)).to.deep.equal(['a', 'b']);
+  });
+
   it('are withheld after the response if only two members respond', () => {
     const rows = range(20).map((i) => ({ group: 'homes', use: 900, income: i < 2 ? 11 : 900 }));
     const board = clusterFor(COOPERATIVE, rows);
