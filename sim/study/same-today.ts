@@ -29,6 +29,11 @@ export function shareTodaysPrices(variants: readonly Variant[], files: readonly 
       const same = earlier.map((all) => all.filter((one) => isSame(one, own))).find(({ length }) => length);
       const first = same?.find(({ cluster }) => cluster.name === own.cluster.name) ?? same?.[0];
       if (first !== undefined) scenario = adoptPrices(scenario, own, first, files[i]);
+      else if (hasUnclearPrices(own, memberships[i], earlier))
+        throw new StudyError(
+          `${files[i]} has other members and other prices than an earlier file, so it is unclear which prices its members pay today. ` +
+            `Add "${STATE_TODAY}" to it, with the earlier file's prices to simulate a change, or with its own.`,
+        );
     }
     return scenario === variant.scenario ? variant : { ...variant, scenario };
   });
@@ -52,6 +57,23 @@ function describeUse({ members, users, meanGapUs }: ResolvedWorkload): string[] 
 /** A file may add or remove a group, and still have the same members otherwise. */
 function isSame(one: Membership, other: Membership): boolean {
   return one.everyone === other.everyone || [...one.groups.keys()].some((use) => other.groups.has(use));
+}
+
+/** Another table can describe another cooperative, or the same one in another month or with one more member. */
+function hasUnclearPrices(
+  own: Membership,
+  all: readonly Membership[],
+  earlier: readonly Membership[][],
+): boolean {
+  if (own.scenario.aggregate!.today !== undefined) return false;
+  const pricesOf = ({ scenario, cluster }: Membership): string =>
+    JSON.stringify(todaysPricesOf(scenario, cluster.name));
+  const counterparts = earlier.flatMap((others) =>
+    all.length === 1 && others.length === 1
+      ? others
+      : others.filter(({ cluster }) => cluster.name === own.cluster.name),
+  );
+  return counterparts.some((one) => pricesOf(one) !== pricesOf(own));
 }
 
 function adoptPrices(

@@ -121,8 +121,17 @@ describe("today's prices", () => {
       expect(renamed.tariffChoices![0].today.fixed).to.equal(10);
     });
 
-    it("are a file's own if it has other members, or states them", () => {
-      expect(runSecond(COOP + TABLE, DEARER + fromFile('others.csv')).tariffChoices).to.equal(undefined);
+    it('must be stated if both the members and the prices differ', () => {
+      write('one-more.csv', `${CSV.trimEnd()}\n${CSV.split('\n')[1].replace(/^[^,]*/, '9999')}\n`);
+      for (const table of [fromFile('one-more.csv'), fromFile('others.csv')]) {
+        expect(() => runSecond(COOP + TABLE, DEARER + table)).to.throw(/aggregate: \{ today:/);
+        expect(runSecond(COOP + TABLE, COOP + table).tariffChoices).to.equal(undefined);
+      }
+    });
+
+    it("are a file's own if it states them", () => {
+      const own = stating('{ fixed: 50EUR }').replace('data.csv', 'others.csv');
+      expect(runSecond(COOP + TABLE, DEARER + own).tariffChoices).to.equal(undefined);
       const stated = runSecond(COOP + TABLE, DEARER + stating('{ fixed: 40EUR }'));
       expect(stated.tariffChoices![0].today.fixed).to.equal(40);
     });
