@@ -5,6 +5,7 @@ import { join } from 'node:path';
 import { expect } from 'chai';
 import { unzipSync } from 'fflate';
 import type { Page } from 'playwright-core';
+import { readIdentity } from '../../live/base/identity.ts';
 import { eventually, Hosts, must, type Host } from '../live/hosts.ts';
 import { TINY_CHAT } from '../live/inference/tiny-models.ts';
 import type { Json } from '../live/support/pilot.ts';
@@ -44,7 +45,7 @@ const HOLD_STORAGE_RESULTS = `window.held = [];
 describe('the member page in daily use @browser', function () {
   this.timeout(240_000);
   let chromium: TestBrowser, hosts: Hosts, model: ScriptedServer, gate: Host, phone: Page, laptop: Page;
-  let recovery: Buffer;
+  let recovery: Buffer, operator: string;
   const errors: string[] = [];
   const requested: string[] = [];
   const lastPrompt = (): string[] =>
@@ -113,6 +114,7 @@ describe('the member page in daily use @browser', function () {
       upstreams: [{ model: 'acme/chat', url: model.url }],
     }));
     const { keys } = await hosts.form('village', [gate]);
+    operator = readIdentity(keys[0]).id;
     const asOperator = ['--key', keys[0], ...gate.gateway];
     await eventually('a tariff', () =>
       must('ledger', 'tariff', '--fixed', '3EUR', '--block', '1EUR', ...asOperator),
@@ -343,9 +345,7 @@ describe('the member page in daily use @browser', function () {
   it("dates consent and API keys by the gateway's clock", async () => {
     for (const page of [laptop, phone]) {
       await unfold(page, 'Sharing');
-      await page
-        .getByLabel('Their member ID')
-        .fill(JSON.parse(await (await page.request.get(`${gate.url}/v1/node`)).text()).manifest.id);
+      await page.getByLabel('Their member ID').fill(operator);
       await page.getByLabel('Purpose').fill('printing');
       await press(page, 'Give consent');
       const code = await page.getByLabel('Send them this sharing code').inputValue();
