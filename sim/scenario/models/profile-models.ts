@@ -33,7 +33,7 @@ export function checkProfileUse(
     if (!problems.notes.includes(note)) problems.notes.push(note);
     return;
   }
-  const create = `Write one with \`watershed profile config.json --gpu GPU --model ${model} --out FILE\`, then include the file and use its template.`;
+  const create = `Write one with \`watershed profile config.json --gpu GPU --model ${model} --out FILE\`, then include that file in place of the model's other definition, and use its template.`;
   const pair = `If it is a fine-tuned ${own}, add "modelProfiles: { ${model}: ${profile} }" to the node.`;
   const rename = `If both names mean one model, set "model: ${model}" in the profile.`;
   problems.add(
