@@ -30,6 +30,13 @@ export function isTraced({ trace, packedTrace }: ResolvedWorkload): boolean {
   return (trace ?? packedTrace) !== undefined;
 }
 
+/** Returns the time at which a workload stops sending. A trace can run out of rows before its `until`. */
+export function sendsUntilUs({ trace, packedTrace, untilUs }: ResolvedWorkload): number {
+  const lastBlock = packedTrace?.at(-1);
+  const lastRowUs = lastBlock === undefined ? trace?.atUs.at(-1) : unpackRows(lastBlock).at(-1)?.atUs;
+  return Math.min(untilUs, (lastRowUs ?? Infinity) + 1);
+}
+
 /** The rows must be sorted by time. */
 export function packRows(rows: readonly TraceRow[]): string {
   let bytes = '';

@@ -14,7 +14,7 @@ import {
   type LengthAdvice,
 } from '../base/run-times.ts';
 import { objectiveOf } from '../base/token-timings.ts';
-import { isTraced } from '../base/trace-rows.ts';
+import { isTraced, sendsUntilUs } from '../base/trace-rows.ts';
 import type { Warning } from '../base/warnings.ts';
 import { REST_US } from '../scenario/places/workload-context.ts';
 import type { ResolvedScenario } from '../scenario/resolved.ts';
@@ -91,7 +91,8 @@ function lacksSteadyLoad(scenario: ResolvedScenario, answerUs: number): boolean 
   const hasWarmUp = scenario.warmUpUs !== undefined;
   if (!hasWarmUp && scenario.workloads.every((_, i) => objectiveOf(scenario, i) === undefined)) return false;
   const { fromUs, measuredUs, untilUs } = windowOf(scenario);
-  const spanUs = untilUs - measuredUs;
+  const lastUs = scenario.workloads.reduce((most, one) => Math.max(most, sendsUntilUs(one)), 0);
+  const spanUs = (hasWarmUp ? lastUs : untilUs) - measuredUs;
   const coldUs = fromUs + answerUs - measuredUs;
   return (
     coldUs > (hasWarmUp ? TOLERATED_SHARE : TOLERATED_COLD_SHARE) * spanUs || spanUs < MIN_MEASURED * answerUs

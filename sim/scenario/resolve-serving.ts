@@ -1,4 +1,5 @@
 /** Resolves the inputs of the serving metrics, and reports those that cannot take effect. */
+import { isTraced, sendsUntilUs } from '../base/trace-rows.ts';
 import { groupBy } from '../base/group-by.ts';
 import { objectiveSchema } from './base/serving-schema.ts';
 import type { Problems } from './problems.ts';
@@ -23,12 +24,14 @@ export function resolveWarmUp(
   problems: Problems,
 ): Pick<ResolvedScenario, 'warmUpUs'> {
   if (!item?.value || problems.list.length > 0) return {};
-  const lastUs = workloads.reduce((most, { untilUs }) => Math.max(most, untilUs), 0);
+  const lastUs = workloads.reduce((most, one) => Math.max(most, sendsUntilUs(one)), 0);
   if (item.value >= lastUs)
     problems.add(
       item.place,
       'no request would be sent after the warm-up',
-      lastUs === 0 ? 'users or traces' : `less than ${formatDuration(lastUs)}, or a longer duration`,
+      lastUs === 0
+        ? 'users or traces'
+        : `less than ${formatDuration(lastUs)}, or ${workloads.some(isTraced) ? 'rows after that time' : 'a longer duration'}`,
     );
   return { warmUpUs: item.value };
 }
