@@ -14,6 +14,7 @@ import { serveExplorer } from '../../../viz/explorer-file.ts';
 import { runCommandLine } from '../../live/support/terminal.ts';
 import { expectAccessible } from '../support/accessibility.ts';
 import { startBrowser, type TestBrowser } from '../support/browser.ts';
+import { COOPERATIVE, ROWS, tableOf } from '../support/member-table.ts';
 import { CO_OP } from '../support/study-folders.ts';
 import { formatFigure } from '../../../formats/quantity-text.ts';
 
@@ -89,6 +90,26 @@ describe('the policy explorer @browser', function () {
   after(async () => {
     await browser?.close();
     rmSync(folder, { recursive: true, force: true });
+  });
+
+  it('breaks no number or unit on a headline card', async () => {
+    writeFileSync(join(folder, 'members.csv'), tableOf(ROWS));
+    await exportText('cards', COOPERATIVE);
+    const own = await browser.browser.newPage({ viewport: { width: 1300, height: 1000 } });
+    await own.goto(pathToFileURL(join(folder, 'cards.html')).href);
+    await choiceIs('done', own);
+    const broken = await own.$$eval('.headlines b', (figures) =>
+      figures.flatMap(({ firstChild: text }) =>
+        [...text!.textContent!.matchAll(/\S+/g)].flatMap(({ 0: word, index }) => {
+          const range = document.createRange();
+          range.setStart(text!, index);
+          range.setEnd(text!, index + word.length);
+          return range.getClientRects().length > 1 ? [word] : [];
+        }),
+      ),
+    );
+    await own.close();
+    expect(broken).to.deep.equal([]);
   });
 
   it("tells offline at what levy the richest cluster leaves and who pays, with the command line's figures", async () => {

@@ -33,7 +33,8 @@ export function headlineCard(name: string, runs: PairedRuns): HTMLElement {
   const [before, after] = [runs.baseline, runs.chosen].map((own) => format(meanOf(own, name)));
   const metric = metricOf(runs.baseline, name);
   const change = changeOf(runs, (run) => valueOf(run, name));
-  const figure = element('p', 'figure', element('b', '', after));
+  // A narrow card would otherwise break inside the unit.
+  const figure = element('p', 'figure', element('b', '', after.replaceAll('\u00a0', ' ')));
   const shift = shiftOf([runs.baseline, runs.chosen], name);
   let note = `baseline ${before}`;
   if (runs.chosen === runs.baseline) note = 'baseline';
