@@ -357,13 +357,11 @@ function describeChange(
   ].join('');
 }
 
-function describeDoubt(change: Change): string {
-  if (change.difference.isSignificant) return '';
-  if (change.difference.isAlike && change.difference.count > 1 && isDecision(change.metric))
-    return ' Every seed shows this, but with so few seeds the difference is not statistically significant.';
-  return change.difference.isAlike && isClearDeparture(change)
-    ? ' Every seed shows this, but statistical significance needs more seeds.'
-    : ` This difference is not statistically significant${(change.difference.p ?? 1) < ALPHA ? ' after the correction for multiple tests' : ''}.`;
+function describeDoubt({ difference }: Change): string {
+  if (difference.isSignificant) return '';
+  // Without an interval, `describeInterval` has already said so.
+  if (difference.isAlike) return difference.interval === null ? '' : ' Every seed shows this difference.';
+  return ` This difference is not statistically significant${(difference.p ?? 1) < ALPHA ? ' after the correction for multiple tests' : ''}.`;
 }
 
 function describeMeans(study: StudyReport, metric: Metric, nameOf: NameOf): string {

@@ -86,10 +86,15 @@ describe('decisions in a study', () => {
         /^With spread=0%, the current tariff stays in 3 of 3 seeds; with spread=50%, the tariff “metered” is adopted in 3 of 3 seeds\. /,
       )
       .and.include('The chance that the members adopt the tariff “metered” rises from 0 %')
-      .and.include(
-        'Every seed shows this, but with so few seeds the difference is not statistically significant.',
-      )
+      .and.include('Every seed shows this difference.')
       .and.include('keep the current tariff goes from 100 % to 0 %');
+  });
+
+  it('do not doubt a difference that is the same in every seed', () => {
+    const file = resolve('examples/tariff-vote/coop.yaml');
+    expect(output(`sweep ${file} --set economy.fixed=15EUR,20EUR --seeds 1..3 --jobs 1 --metrics price`))
+      .to.include('the same in all 3 seeds')
+      .and.not.include('statistically significant');
   });
 
   it('name a tariff that always wins, and do not lead with the price of a loser', () => {
