@@ -71,6 +71,7 @@ export type {
   CohortRecord,
   MonthRecord,
   IncomeRecord,
+  OutageRecord,
   QuintileRecord,
   RunRecords,
   RankedBallotRecord,

@@ -14,7 +14,7 @@ import { EqualRevenue } from './equal-revenue.ts';
 import { isMemberAt } from './fleet.ts';
 import { Hardware } from './hardware.ts';
 import type { PeerAccount } from './peer-account.ts';
-import type { MonthRecord } from './records.ts';
+import type { MonthRecord, OutageRecord } from './records.ts';
 import { MonthTotals, Subscribers } from './subscribers.ts';
 import { TARIFF_STARTS } from './tariff-name.ts';
 import { TariffSchedule, type NamedTariff } from './tariff-schedule.ts';
@@ -31,6 +31,7 @@ class Work {
   ownTokens = 0;
   /** The time for which a peer served only lifeline requests. */
   limitedUs = 0;
+  readonly outagesUs = new Map<OutageRecord['lost'], number>();
   readonly tokensBought = new Map<Cluster, number>();
 
   buy(seller: Cluster, tokens: number): void {
@@ -51,6 +52,7 @@ export class Cluster {
   readonly treasury: Treasury;
   readonly effects = new Effects();
   readonly peers: PeerAccount[] = [];
+  readonly outages: OutageRecord[] = [];
   status: MonthRecord['status'] = 'member';
   /** The time at which the cluster left the federation or closed. */
   private leftUs = Infinity;
@@ -269,6 +271,9 @@ export class Cluster {
 
   endMonth(): MonthRecord {
     if (this.context.month < countWarmUpMonths(this.context.scenario)) this.subscribers.resetCohorts();
+    const { month, settings } = this.context;
+    for (const [lost, us] of this.work.outagesUs)
+      this.outages.push({ month: month + 1, cluster: this.name, lost, share: us / settings.monthUs });
     this.months = Object.freeze([...this.months, this.record()]);
     return this.months.at(-1)!;
   }

@@ -85,6 +85,11 @@ export class Conditions {
     for (const name of names) this.speeds.set(name, (this.speeds.get(name) ?? 1) * factor);
   }
 
+  /** True if no node is down and no link is cut. */
+  get isHealthy(): boolean {
+    return this.down.size === 0 && this.cuts.length === 0;
+  }
+
   stateOf(node: FleetNode): NodeState {
     const isUp = !this.down.has(node.name);
     const speed = isUp && node.compute !== null ? (this.speeds.get(node.name) ?? 1) * node.speedPpm : 0;

@@ -73,6 +73,16 @@ export interface ClusterEvent {
   readonly text: string;
 }
 
+/** A part of a month in which faults kept a cluster's requests from compute nodes. */
+export interface OutageRecord {
+  readonly month: number;
+  readonly cluster: string;
+  /** All its gateways were down, all its index nodes were down, or a peer was unreachable. */
+  readonly lost: 'gateway' | 'index' | 'peer';
+  /** The share of the month. */
+  readonly share: number;
+}
+
 /** One submitted proposal and its result. In a members' assembly, "operators" are members, and utilities are money a month. */
 export interface VoteRecord {
   /** The month in which voting closes. */

@@ -6,6 +6,7 @@ import type { RunContext } from './context.ts';
 import { canServe, capacityOf, Conditions, isMemberAt, type NodeState, type Outages } from './fleet.ts';
 import { ELASTIC_JOBS, ELASTIC_WORK_US } from '../../core/inference/queue-limits.ts';
 import { answeredShare, type Pool } from './queue.ts';
+import type { OutageRecord } from './records.ts';
 import { ARREARS, LIFELINE, PAID, type Stream, type UserGroup } from './user-group.ts';
 
 /** Overflow from other clusters gets the capacity that a cluster's own subscribers leave. */
@@ -126,12 +127,40 @@ class PeriodService {
       for (const server of abroad)
         flow.cluster.work.buy(server.cluster, (tokens * rateOf(server)) / capacity);
     }
-    for (const [{ work }, servers] of this.servers) {
+    for (const [cluster, servers] of this.servers) {
+      const { work } = cluster;
+      const lost = this.findOutage(cluster);
+      const lengthUs = this.period.untilUs - this.period.fromUs;
+      if (lost !== undefined) work.outagesUs.set(lost, (work.outagesUs.get(lost) ?? 0) + lengthUs);
       work.offered += this.seconds * sumOf(servers, (server) => sumOf(server.work, (one) => one));
       work.available += this.seconds * sumOf(servers, rateOf);
       work.capacity += this.seconds * sumOf(servers, ({ node }) => capacityOf(node));
     }
     return this.period;
+  }
+
+  /** Returns the first step on the way of a cluster's requests that a fault blocks. */
+  private findOutage(cluster: Cluster): OutageRecord['lost'] | undefined {
+    if (this.conditions.isHealthy) return undefined;
+    if (this.hasLost(cluster, 'gateway')) return 'gateway';
+    if (this.hasLost(cluster, 'index')) return 'index';
+    const isCutOff = (peer: Cluster): boolean =>
+      this.hasLost(cluster, 'bridge') ||
+      this.hasLost(peer, 'bridge') ||
+      this.hasLost(peer, 'index') ||
+      this.conditions.isCut(peer.name, cluster.name);
+    return cluster.peers.some(
+      ({ peer }) => isCutOff(peer) && cluster.cooperatesWith(peer, this.period.fromUs),
+    )
+      ? 'peer'
+      : undefined;
+  }
+
+  /** Returns true if a cluster has nodes of a type, and all of them are down. */
+  private hasLost(cluster: Cluster, type: string): boolean {
+    return (
+      !this.has(cluster, type) && this.servers.get(cluster)!.some(({ node }) => node.types.includes(type))
+    );
   }
 
   /** Returns the peers that serve only a cluster's lifeline requests, because it is in arrears with them. */

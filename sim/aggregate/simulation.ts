@@ -17,7 +17,7 @@ import type { EqualRevenueRecord } from './equal-revenue.ts';
 import { Outages } from './fleet.ts';
 import { Hook } from './hook.ts';
 import { measureAggregate } from './measurements.ts';
-import type { ClusterEvent, IncomeRecord, MonthRecord, RunRecords } from './records.ts';
+import type { ClusterEvent, IncomeRecord, MonthRecord, OutageRecord, RunRecords } from './records.ts';
 import { serveMonth, type Period } from './serving.ts';
 import { listTariffChoices, type TariffChoice } from './tariff-choices.ts';
 import { findLostMoney } from './conservation.ts';
@@ -49,6 +49,8 @@ export interface AggregateResult extends RunRecords {
   readonly typedWarnings?: readonly Warning[];
   /** The clusters' turning points, by month. */
   readonly events: readonly ClusterEvent[];
+  /** The outages of gateways, index nodes and links, by cluster. Absent if there are none. */
+  readonly outages?: readonly OutageRecord[];
   /** The prices found for tariffs with `equalRevenue`. Absent if there are none. */
   readonly equalRevenue?: readonly EqualRevenueRecord[];
   /** The sources of the incomes, for each cluster that has people. Absent if the run did not record them. */
@@ -250,6 +252,7 @@ export class AggregateSimulation {
     const digest = new Digest().text(JSON.stringify(records));
     for (const { subscribers } of clusters) subscribers.addTo(digest);
     const equalRevenue = clusters.flatMap((cluster) => cluster.equalRevenue.records);
+    const outages = clusters.flatMap((cluster) => cluster.outages);
     const tariffChoices = listTariffChoices(context, clusters, this.decided);
     const warnings = this.listWarnings(records);
     return {
@@ -263,6 +266,7 @@ export class AggregateSimulation {
       typedWarnings: warnings,
       violations: violations.length,
       events: clusters.flatMap(({ months }) => listEvents(months)).sort((a, b) => a.month - b.month),
+      ...(outages.length === 0 ? {} : { outages }),
       ...(equalRevenue.length === 0 ? {} : { equalRevenue }),
       incomes: clusters.map(({ subscribers }) => subscribers.incomes).filter((one) => one.people > 0),
       ...(tariffChoices.length === 0 ? {} : { tariffChoices }),

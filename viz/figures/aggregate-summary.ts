@@ -1,6 +1,6 @@
 /** The opening sentences of an aggregate run's page and of its summary in the terminal. */
 import { greatest, groups, least, sum } from 'd3-array';
-import type { VoteRecord } from '../../sim/aggregate/records.ts';
+import type { MonthRecord, OutageRecord, VoteRecord } from '../../sim/aggregate/records.ts';
 import type { AggregateResult } from '../../sim/aggregate/simulation.ts';
 import { byQuintile, hasSubscribers, hasUseSplit } from './aggregate-charts.ts';
 import { counted } from './chart.ts';
@@ -133,7 +133,7 @@ function describeClusters(run: AggregateResult): Sentence[] {
   return sentences;
 }
 
-function describeService({ months }: AggregateResult): Sentence {
+function describeService({ months, outages = [] }: AggregateResult): Sentence {
   const length = counted(months.at(-1)!.month, 'month');
   const worst = least(
     months.filter(({ sent }) => sent > 0),
@@ -156,16 +156,32 @@ function describeService({ months }: AggregateResult): Sentence {
       isMinor: true,
       ...(demand > 0 && { quantity: 'demand-met' }),
     };
-  const outage =
-    worst.availability < 0.995
-      ? `faults removed ${percent(1 - worst.availability, 1)} of its capacity and `
-      : '';
-  const state =
-    worst.nodes === 0 ? 'it had no compute nodes' : `${outage}its load was ${percent(worst.load, 1)}`;
+  const causes = listCauses(worst, outages);
+  const when = causes.length === 0 ? '' : `, when ${new Intl.ListFormat('en').format(causes)}`;
   return {
-    text: `${total}; the low point was ${percent(worst.answered, worst.sent)} in ${worst.cluster} in month ${worst.month}, when ${state}.`,
+    text: `${total}; the low point was ${percent(worst.answered, worst.sent)} in ${worst.cluster} in month ${worst.month}${when}.`,
     ...link,
   };
+}
+
+const OUTAGES: Record<OutageRecord['lost'], string> = {
+  gateway: 'left it without a gateway',
+  index: 'left it without an index node',
+  peer: 'cut it off from a peer',
+};
+/** A lower load on the working nodes does not explain unanswered requests. */
+const NOTABLE_LOAD = 0.5;
+
+/** Returns clauses that say why a cluster's requests went unanswered in a month. */
+function listCauses(record: MonthRecord, outages: readonly OutageRecord[]): string[] {
+  const { month, cluster, nodes, availability, load } = record;
+  const causes = outages
+    .filter((one) => one.month === month && one.cluster === cluster)
+    .map(({ lost, share }) => `faults ${OUTAGES[lost]} for ${percent(share, 1)} of the month`);
+  if (nodes === 0) return [...causes, 'it had no compute nodes'];
+  if (availability < 0.995) causes.push(`faults removed ${percent(1 - availability, 1)} of its capacity`);
+  if (load > NOTABLE_LOAD * availability) causes.push(`its load was ${percent(load, 1)}`);
+  return causes;
 }
 
 function describeMoney({ months, currency, measurements }: AggregateResult): Sentence {
