@@ -1,7 +1,11 @@
 /** Converts the records of earlier releases' runs. Those of releases up to 0.2.0 had sentences in place of reason codes. */
+import { CURRENCY } from '../../formats/default-tariff.ts';
 import type { BillRecord } from '../../sim/aggregate/bill-comparison.ts';
 import type { TariffChoice } from '../../sim/aggregate/tariff-choices.ts';
 import type { Fact, RequestTraceStep } from '../../sim/record/frame.ts';
+import { todaysPricesOf } from '../../sim/scenario/aggregate/todays-prices.ts';
+import { freeEconomy } from '../../sim/scenario/economy/resolve-economy.ts';
+import type { ResolvedScenario } from '../../sim/scenario/resolved.ts';
 import {
   because,
   codeOf,
@@ -32,17 +36,24 @@ export function hasCohorts({
 
 /**
  * Runs of 0.6.0 did not count the members who pay less at today's use. The count after the response is the same if no
- * member of a cohort responds.
+ * member of a cohort responds. They also recorded prepaid tokens only in the scenario.
  */
-export function upgradeTariffChoice(choice: TariffChoice): TariffChoice {
+export function upgradeTariffChoice(choice: TariffChoice, scenario: ResolvedScenario): TariffChoice {
   const upgradeCohort = (cohort: BillRecord): BillRecord => {
     const { payLessAtSameUse = cohort.responding === 0 ? cohort.payLess : null } =
       cohort as Partial<BillRecord>;
     return { ...cohort, payLessAtSameUse };
   };
+  const { prepaidTokens } =
+    scenario.clusters.find(({ name }) => name === choice.cluster)!.economy ?? freeEconomy(CURRENCY);
   return {
     ...choice,
-    tariffs: choice.tariffs.map((one) => ({ ...one, cohorts: one.cohorts.map(upgradeCohort) })),
+    today: { ...choice.today, prepaidTokens: todaysPricesOf(scenario, choice.cluster).prepaidTokens },
+    tariffs: choice.tariffs.map((one) => ({
+      ...one,
+      prepaidTokens,
+      cohorts: one.cohorts.map(upgradeCohort),
+    })),
   };
 }
 

@@ -1,11 +1,12 @@
 /** Which tariff each cluster chose, and what every tariff would charge today's members (todays-use.ts). */
 import { minorUnitOf } from '../../core/economy/billing/currencies.ts';
+import type { ResolvedEconomy } from '../scenario/economy/resolved-economy.ts';
 import { compareBills, type BillComparison } from './bill-comparison.ts';
 import type { Cluster } from './cluster.ts';
 import { MICROS, type RunContext } from './context.ts';
 import { findEqualRevenue, type EqualRevenueRecord } from './equal-revenue.ts';
 import type { VoteRecord } from './records.ts';
-import { isAdoption } from './tariff-name.ts';
+import { findBestSupported, isAdoption } from './tariff-name.ts';
 import type { BrokenLimit, NamedTariff } from './tariff-schedule.ts';
 import { todaysEconomyOf } from './todays-use.ts';
 import type { DecidedProposal } from './voting-body.ts';
@@ -16,6 +17,8 @@ export interface TariffPrices {
   readonly fixed: number;
   /** Free requests a day. */
   readonly lifeline: number;
+  /** Tokens a month that the fixed charge includes. The blocks count only the tokens beyond them. */
+  readonly prepaidTokens: number;
   /** The price of 1,000 tokens. The last block has no limit. */
   readonly blocks: readonly { readonly upToTokens: number | null; readonly price: number }[];
 }
@@ -40,7 +43,7 @@ export interface TariffChoice {
   readonly today: TariffPrices;
   /** The name of the tariff of month 1: `first`, or `opening` if today's prices differ from it. */
   readonly opening: string;
-  /** The scenario's other tariffs, and the adopted one. If none was adopted, the last proposed one takes its place. */
+  /** The scenario's other tariffs, and the adopted one. If none was adopted, the one with the most support takes its place. */
   readonly tariffs: readonly ComparedTariff[];
   /** The last adopted tariff, its first month, and the index of the vote that adopted it. Null if today's tariff stays. */
   readonly adopted: { readonly name: string; readonly month: number; readonly vote: number | null } | null;
@@ -65,9 +68,7 @@ export function listTariffChoices(
     const [first] = economy.tariffs;
     const todays = todaysEconomyOf(scenario, cluster.name, economy);
     const [today] = todays.tariffs;
-    const startsToday =
-      todays.prepaidTokens === economy.prepaidTokens &&
-      JSON.stringify(pricesOf(today)) === JSON.stringify(pricesOf(first));
+    const startsToday = JSON.stringify(pricesOf(today, todays)) === JSON.stringify(pricesOf(first, economy));
     if (startsToday && own.length === 0 && economy.tariffs.length === 1) return [];
     const opening = startsToday ? first.name : 'opening';
     const rename = (name: string): string => (name === first.name ? opening : name);
@@ -90,10 +91,10 @@ export function listTariffChoices(
     const adopted = { name: rename(latest.name), month: month + 1, vote: vote < 0 ? null : vote };
     return {
       cluster: cluster.name,
-      today: pricesOf(today),
+      today: pricesOf(today, todays),
       opening,
       tariffs: others.map(({ terms, record }, at) => ({
-        ...pricesOf(terms),
+        ...pricesOf(terms, economy),
         month: todaysUse.month,
         equalRevenue: record,
         brokenLimit: refused.get(terms.name) ?? null,
@@ -114,22 +115,28 @@ function listOthers(cluster: Cluster, decided: readonly DecidedProposal[]): Pric
   const adopted = cluster.tariffs.history.slice(1).map(({ tariff }) => tariff);
   const used = [...decided.map(({ tariff }) => tariff!), ...adopted].map((terms) => ({
     terms,
-    record: findSearch(cluster.equalRevenue.records, pricesOf(terms)),
+    record: findSearch(cluster.equalRevenue.records, pricesOf(terms, cluster.economy)),
   }));
   const named = cluster.economy.tariffs.slice(1).map((terms): PricedTariff => {
     const known = used.findLast((one) => one.terms.name === terms.name);
     if (known !== undefined || terms.equalRevenue === undefined) return known ?? { terms, record: null };
     return findEqualRevenue(cluster, terms, terms.equalRevenue, 0);
   });
-  const last = used.at(-1);
-  return last === undefined || named.includes(last) ? named : [...named, last];
+  const records = decided.map(({ record }) => record);
+  const featured = used.at(adopted.length > 0 ? -1 : records.indexOf(findBestSupported(records)!));
+  const isNamed = named.some(({ terms }) => terms.name === featured?.terms.name);
+  return featured === undefined || isNamed ? named : [...named, featured];
 }
 
-function pricesOf({ name, fixedMicros, lifelineRequests, blocks }: NamedTariff): TariffPrices {
+function pricesOf(
+  { name, fixedMicros, lifelineRequests, blocks }: NamedTariff,
+  { prepaidTokens }: ResolvedEconomy,
+): TariffPrices {
   return {
     name,
     fixed: fixedMicros / MICROS,
     lifeline: lifelineRequests,
+    prepaidTokens,
     blocks: blocks.map(({ upToTokens, microsPerThousand }, i) => ({
       upToTokens: i === blocks.length - 1 ? null : upToTokens,
       price: microsPerThousand / MICROS,

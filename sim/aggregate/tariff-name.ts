@@ -1,3 +1,6 @@
+import { greatest } from 'd3-array';
+import type { VoteRecord } from './records.ts';
+
 /** The name that results give to the tariff with which a run starts. */
 export const FIRST_TARIFF = 'first';
 
@@ -11,4 +14,11 @@ export const TARIFF_STARTS = 'tariff starts in month';
 
 export function isAdoption({ note }: { readonly note: string }): boolean {
   return note.includes(TARIFF_STARTS);
+}
+
+/** Returns the vote with the largest share of the electorate in favour, and the last one of a tie. */
+export function findBestSupported<Vote extends Pick<VoteRecord, 'yes' | 'electorate'>>(
+  votes: readonly Vote[],
+): Vote | undefined {
+  return greatest(votes.toReversed(), ({ yes, electorate }) => yes / electorate || 0);
 }

@@ -4,7 +4,7 @@ import { sumsOver, type AssemblyRecord } from '../../sim/aggregate/records.ts';
 import type { AggregateResult } from '../../sim/aggregate/simulation.ts';
 import { labelOfTariff } from '../../sim/aggregate/tariff-name.ts';
 import { explainIncomes, hasIncomes } from './incomes.ts';
-import { findDecidingVote } from './tariff-decision.ts';
+import { findDecidingVote } from './bills.ts';
 
 export const ASSEMBLY_HEADER = ['', 'members', 'old bill', 'new bill', 'gain', 'yes', 'no'];
 
@@ -14,7 +14,7 @@ const USE = ['use 1 (lightest)', 'use 2', 'use 3', 'use 4', 'use 5 (heaviest)'];
 interface AssemblyTable {
   readonly title: string;
   readonly rows: string[][];
-  /** Set for the vote that adopted the cluster's last tariff, or for its last vote if today's tariff stays. */
+  /** Set for the vote that adopted the cluster's last tariff, or for the best supported one if today's tariff stays. */
   readonly isDeciding: boolean;
 }
 

@@ -1,7 +1,13 @@
 /** Tables and sentences that compare the members' bills under a tariff with today's. */
 import { greatest, groups, sum } from 'd3-array';
 import type { BillRecord } from '../../sim/aggregate/bill-comparison.ts';
-import type { ComparedTariff, TariffChoice, TariffPrices } from '../../sim/aggregate/tariff-choices.ts';
+import type {
+  ComparedTariff,
+  TariffChoice,
+  TariffPrices,
+  TariffVote,
+} from '../../sim/aggregate/tariff-choices.ts';
+import { findBestSupported } from '../../sim/aggregate/tariff-name.ts';
 import { formatFigure } from '../../formats/quantity-text.ts';
 
 export type Split = 'use' | 'group' | 'income';
@@ -57,9 +63,16 @@ export function formatChange(amount: number): string {
   return CHANGE.format(amount).replace('-', '−');
 }
 
-/** Returns the tariff that a summary compares with today's: the adopted one, or else the last that was proposed. */
-export function findFeatured({ tariffs, adopted, votes }: TariffChoice): ComparedTariff {
-  const name = adopted?.name ?? votes.at(-1)?.tariff;
+/** Returns the vote that adopted the last tariff. If today's tariff stays, it returns the best supported of `tariffs`. */
+export function findDecidingVote({ adopted, votes, tariffs }: TariffChoice): TariffVote | undefined {
+  if (adopted !== null) return votes[adopted.vote ?? -1];
+  return findBestSupported(votes.filter(({ tariff }) => tariffs.some(({ name }) => name === tariff)));
+}
+
+/** Returns the tariff that a summary compares with today's: the adopted one, or else the best supported. */
+export function findFeatured(choice: TariffChoice): ComparedTariff {
+  const { tariffs, adopted } = choice;
+  const name = adopted?.name ?? findDecidingVote(choice)?.tariff;
   return tariffs.find((one) => one.name === name) ?? tariffs.at(-1)!;
 }
 
@@ -162,15 +175,20 @@ export function describeTotal({ members, before, after }: MeanBills, currency: s
 }
 
 /** Returns e.g. `2.00 EUR a month, plus 0.0075 EUR per 1,000 tokens`. */
-export function describePrices({ fixed, lifeline, blocks }: TariffPrices, currency: string): string {
+export function describePrices(
+  { fixed, lifeline, prepaidTokens, blocks }: TariffPrices,
+  currency: string,
+): string {
   const fee = `${PRICE.format(fixed)}\u00a0${currency} a month`;
   if (blocks.every(({ price }) => price === 0)) return `${fee}, with no charge for use`;
+  const included = prepaidTokens === 0 ? '' : ` including ${formatFigure(prepaidTokens)} tokens`;
+  const tokens = prepaidTokens === 0 ? 'tokens' : 'further tokens';
   const steps = blocks.map(({ upToTokens, price }, i) => {
-    const limit = upToTokens === null ? '' : ` up to ${formatFigure(upToTokens)} tokens`;
-    return `${PRICE.format(price)}\u00a0${currency}${i === 0 ? ' per 1,000 tokens' : ''}${limit}`;
+    const limit = upToTokens === null ? '' : ` up to ${formatFigure(upToTokens)} ${tokens}`;
+    return `${PRICE.format(price)}\u00a0${currency}${i === 0 ? ` per 1,000 ${tokens}` : ''}${limit}`;
   });
   const free = lifeline === 0 ? '' : `; ${formatFigure(lifeline)} requests a day are free`;
-  return `${fee}, plus ${steps.join(', then ')}${free}`;
+  return `${fee}${included}, plus ${steps.join(', then ')}${free}`;
 }
 
 export const BILLS_HEADER = ['', 'members', 'today', 'new bill', 'change', 'pay more', 'pay less'];

@@ -13,6 +13,7 @@ import {
   describeSplit,
   describeTotal,
   everyoneOf,
+  findDecidingVote,
   findFeatured,
   listMeanBills,
   meanBillsOf,
@@ -41,11 +42,6 @@ export function listSplits(run: AggregateResult): Split[] {
     'group',
     ...(hasIncomes(run) ? ['income' as const] : []),
   ];
-}
-
-/** Returns the vote that adopted the last tariff. If today's tariff stays, it returns the last vote. */
-export function findDecidingVote({ adopted, votes }: TariffChoice): TariffVote | undefined {
-  return adopted === null ? votes.at(-1) : votes[adopted.vote ?? -1];
 }
 
 export function votersOf(choices: readonly TariffChoice[]): 'members' | 'operators' | 'voters' {

@@ -54,7 +54,9 @@ export async function readAggregateRun(folder: string): Promise<AggregateRun> {
   const run = { events: [], ...summary, ...tables } as AggregateRun;
   return {
     ...run,
-    ...(run.tariffChoices && { tariffChoices: run.tariffChoices.map(upgradeTariffChoice) }),
+    ...(run.tariffChoices && {
+      tariffChoices: run.tariffChoices.map((one) => upgradeTariffChoice(one, scenario)),
+    }),
     kind: 'aggregate',
     about: scenario.about,
     marks: marksOf(run, scenario),

@@ -62,7 +62,7 @@ export function describePrices(tariff: Prices, currency: string): string {
   const more =
     priced.length === 0
       ? 'Further use is free'
-      : `Further use costs, per thousand tokens, ${priced.join(', ')}`;
+      : `Further use costs, per thousand tokens beyond any prepaid ones, ${priced.join(', ')}`;
   const stored =
     storageMicros === null
       ? ''

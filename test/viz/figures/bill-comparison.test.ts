@@ -57,9 +57,24 @@ describe("a comparison with today's bills", () => {
     const saved = JSON.stringify(run.tariffChoices, (key, value) =>
       key === 'payLessAtSameUse' ? undefined : value,
     );
-    expect(openingOf({ ...run, tariffChoices: JSON.parse(saved).map(upgradeTariffChoice) })).to.contain(
+    const upgraded = upgradeTariffChoice(JSON.parse(saved)[0], loadCooperative(withResponse(COOPERATIVE)));
+    expect(openingOf({ ...run, tariffChoices: [upgraded] })).to.contain(
       `at today's use, ${dearer} of 100 members pay more than today.`,
     );
+  });
+
+  it('of a run saved by 0.6.0 takes the prepaid tokens from its scenario', () => {
+    const scenario = loadCooperative(
+      COOPERATIVE.replace('prepaid: 0', 'prepaid: 7000').replace(
+        'churn: none',
+        '$&, today: { prepaid: 300 }',
+      ),
+    );
+    const saved = JSON.stringify(simulateAggregate(scenario).tariffChoices![0], (key, value) =>
+      key === 'prepaidTokens' ? undefined : value,
+    );
+    const { today, tariffs } = upgradeTariffChoice(JSON.parse(saved), scenario);
+    expect([today, ...tariffs].map((one) => one.prepaidTokens)).to.deep.equal([300, 7000, 7000]);
   });
 
   it('opens the run and the explorer with a missed equal revenue', () => {

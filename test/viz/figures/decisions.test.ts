@@ -11,10 +11,10 @@ import { describeRun, Explorable } from '../../../viz/explorer/explorable.ts';
 import { describeChoice } from '../../../viz/explorer/findings.ts';
 import { summarizeRun } from '../../../viz/figures/aggregate-summary.ts';
 import { listAssemblyTables } from '../../../viz/figures/assembly-tables.ts';
-import { findFeatured, listBillRows } from '../../../viz/figures/bills.ts';
+import { describePrices, findFeatured, listBillRows } from '../../../viz/figures/bills.ts';
 import { listSplits } from '../../../viz/figures/tariff-decision.ts';
 import { load } from '../../sim/aggregate/support.ts';
-import { COOPERATIVE, meteredBill, ROWS, tableOf } from '../support/member-table.ts';
+import { COOPERATIVE, meteredBill, ROWS, tableOf, withTariffs } from '../support/member-table.ts';
 
 const read = (path: string): string => readFileSync(join(SHIPPED, '../examples', path), 'utf8');
 const METERING = read('assembly/metering.yaml').replace('duration: 1y', 'duration: 4mo');
@@ -79,6 +79,41 @@ describe('the opening of an aggregate run', function () {
     it(`tells the outcome with "${to}"`, () => {
       expect(whatHappened(simulate(COOPERATIVE.replace(from, to)))).to.match(sentence);
     });
+
+  it('describes the tariff with the most support if none is adopted', () => {
+    const text = withTariffs(
+      'close: { from: 3mo, fixed: 6EUR, blocks: [{ price: 0.01EUR }] }',
+      'dear: { from: 5mo, fixed: 30EUR }',
+    );
+    expect(whatHappened(simulate(text))).to.match(
+      /^The members of town kept today's tariff: “close” lost .* Under “close”, at today's use, 39 of 100/,
+    );
+  });
+
+  it('describes the rejected change of prices with the most support', () => {
+    const proposals = ['mild, at: 1mo, prices: 105%, for: 1', 'steep, at: 3mo, prices: 110%'].map(
+      (one) => `{ name: ${one}, appeal: -5 }`,
+    );
+    const text = withTariffs()
+      .replace(/ {2}tariffs:[^]*?\ngovernance: .*/, `governance: { proposals: [${proposals.join()}] }`)
+      .replace('region: eu/fr,', '$& operators: { count: 5 },');
+    expect(whatHappened(simulate(text))).to.match(/“mild” was rejected.* Under “mild”/);
+  });
+
+  it("has each tariff's own prepaid tokens in its prices", () => {
+    const text = COOPERATIVE.replace('prepaid: 0', 'prepaid: 100000').replace(
+      'churn: none',
+      '$&, today: { prepaid: 5000, blocks: [{ upTo: 9000, price: 0.02EUR }, { price: 0.03EUR }] }',
+    );
+    const [choice] = simulate(text).tariffChoices!;
+    expect(
+      [choice.today, ...choice.tariffs].map((one) => describePrices(one, 'EUR').replaceAll('\u00a0', ' ')),
+    ).to.deep.equal([
+      '10.00 EUR a month including 5,000 tokens, plus 0.02 EUR per 1,000 further tokens up to 9,000 further tokens, then 0.03 EUR',
+      '10.00 EUR a month, with no charge for use',
+      '4.00 EUR a month including 100,000 tokens, plus 0.01 EUR per 1,000 further tokens',
+    ]);
+  });
 
   it('compares with the prices of aggregate.today if the run starts with others', () => {
     const run = simulate(COOPERATIVE.replace('churn: none', '$&, today: { fixed: 3EUR }'));

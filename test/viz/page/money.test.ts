@@ -109,7 +109,7 @@ describe('the Money view @browser', function () {
     expect(await page.textContent(at('meter-begun'))).to.include(`${begunSoon} of ${lifelines}`);
     expect(await page.locator('.flows .at-abroad').count()).to.equal(0);
     expect(await page.textContent(at('prices'))).to.equal(
-      'An account costs 8.00 EUR a month and includes 2 answers a day. Further use costs, per thousand tokens, 20.00 EUR.',
+      'An account costs 8.00 EUR a month and includes 2 answers a day. Further use costs, per thousand tokens beyond any prepaid ones, 20.00 EUR.',
     );
     expect(await page.locator(`${at('fifths')} tbody tr`).count()).to.equal(5);
     await page.locator(at('playhead')).focus();
