@@ -1,4 +1,3 @@
-import { greatest } from 'd3-array';
 import type { VoteRecord } from './records.ts';
 
 /** The name that results give to the tariff with which a run starts. */
@@ -20,5 +19,6 @@ export function isAdoption({ note }: { readonly note: string }): boolean {
 export function findBestSupported<Vote extends Pick<VoteRecord, 'yes' | 'electorate'>>(
   votes: readonly Vote[],
 ): Vote | undefined {
-  return greatest(votes.toReversed(), ({ yes, electorate }) => yes / electorate || 0);
+  const supportOf = ({ yes, electorate }: Vote): number => yes / electorate || 0;
+  return votes.toSorted((a, b) => supportOf(a) - supportOf(b)).at(-1);
 }
