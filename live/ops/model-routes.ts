@@ -30,7 +30,7 @@ import { advisePath, describePath, lacksPath } from './path-checks.ts';
 import { dueTo, error, idsOf, listNames, shellWord, warning, type Problem } from './problem.ts';
 import { MEMBER_TRUST } from './service-report.ts';
 
-interface Obstacle {
+interface Obstacle extends Pick<Problem, 'unoffered'> {
   readonly rule:
     | 'region'
     | 'trust'
@@ -148,9 +148,12 @@ export function* checkRoutes(view: ClusterView, routes: readonly ModelRoute[]): 
     ({ state, afterRecovery }) => state !== 'blocked' || afterRecovery === 'routed',
   );
   for (const { model, obstacles } of routes)
-    for (const { cause, remedy, absent = [], isIntended = false } of obstacles)
+    for (const { cause, remedy, absent = [], isIntended = false, unoffered } of obstacles)
       if (!(isIntended && hasChoice))
-        yield dueTo(absent, error('routing', `Members cannot use ${model}: ${cause}.`, remedy));
+        yield dueTo(absent, {
+          ...error('routing', `Members cannot use ${model}: ${cause}.`, remedy),
+          ...(unoffered && { unoffered }),
+        });
   for (const { name, report } of view.members.slice(1))
     for (const { model } of report?.upstreams.filter(({ state }) => state === 'degraded') ?? [])
       yield warning(
@@ -318,9 +321,10 @@ function checkCrossings(query: Query, peering: PeeringView): Path['obstacles'][]
       crossings.push(found);
     }
   }
+  const unoffered = { cluster: name, model: query.model };
   return crossings.length > 0
     ? crossings
-    : [[{ rule: 'peering', cause: `${name} does not offer it now`, remedy, isTemporary: true }]];
+    : [[{ rule: 'peering', cause: `${name} does not offer it now`, remedy, isTemporary: true, unoffered }]];
 }
 
 /** Checks a gateway or bridge that has sent a report. */

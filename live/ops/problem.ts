@@ -25,6 +25,8 @@ export interface Problem extends Finding {
   readonly area: (typeof AREAS)[number];
   /** The ids of the nodes whose absence explains the problem. */
   readonly absent?: readonly string[];
+  /** Set if the problem is that a peered cluster does not offer an imported model. */
+  readonly unoffered?: { readonly cluster: string; readonly model: string };
 }
 
 /** A reminder, which affects neither the exit code nor the metrics. */

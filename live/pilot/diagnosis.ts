@@ -11,6 +11,8 @@ export interface DiagnosedNode {
   readonly name: string;
   readonly cluster: string;
   readonly types: readonly string[];
+  /** The models that it has from the start. */
+  readonly models: readonly string[];
   readonly folder: string;
   /** True if no process runs the node. */
   readonly isStopped: boolean;
@@ -69,9 +71,12 @@ function withStartCommands(
   all: readonly Problem[],
   stopped: readonly DiagnosedNode[],
 ): Problem {
-  if (problem.cause === undefined) return problem;
-  const absent = new Set(all.flatMap((other) => (other.cause === problem.cause ? (other.absent ?? []) : [])));
-  const nodes = stopped.filter(({ id }) => absent.has(id));
+  const { cause, unoffered } = problem;
+  const related = cause === undefined ? [] : all.filter((other) => other.cause === cause);
+  const absent = new Set(related.flatMap((other) => other.absent ?? []));
+  const isProvider = ({ cluster, models }: DiagnosedNode): boolean =>
+    cluster === unoffered?.cluster && models.includes(unoffered.model);
+  const nodes = stopped.filter((node) => absent.has(node.id) || isProvider(node));
   return nodes.length === 0 ? problem : { ...problem, remedy: adviseStart(nodes) };
 }
 

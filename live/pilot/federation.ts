@@ -215,7 +215,12 @@ class LiveFederation implements Federation {
     recorder.source.readMoney = () => this.money.read();
     recorder.source.readProblems = reuseRecent(DIAGNOSIS_MS, () =>
       diagnoseFederation(
-        this.nodes.map((node, i) => ({ ...node, id: members[i]!.id, isStopped: !hasProcess(node) })),
+        this.nodes.map((node, i) => ({
+          ...node,
+          id: members[i]!.id,
+          models: recorder.source.header.nodes[i]!.models,
+          isStopped: !hasProcess(node),
+        })),
       ),
     );
     this.writer = new SessionWriter(recorder.source, resolve(folder), (error) =>

@@ -30,7 +30,8 @@ describe('the dashboard of `watershed live` @browser', function () {
       [
         pilotNode(GATEWAY, 'eu/fr', ['gateway', 'index', 'bridge']),
         pilotNode(COMPUTE, 'eu/fr', ['compute'], ['near']),
-        pilotNode('japan/tokyo', 'asia/jp', ['index', 'bridge', 'compute'], ['far']),
+        pilotNode('japan/tokyo', 'asia/jp', ['index', 'bridge']),
+        pilotNode('japan/osaka', 'asia/jp', ['compute'], ['far']),
       ],
       [['france', 'japan']],
     );
@@ -67,7 +68,7 @@ describe('the dashboard of `watershed live` @browser', function () {
     const command = await page.textContent(`${at('overview')} code:has-text("watershed node start")`);
     const host = Object.assign(new Host(), { folder: command!.replace('watershed node start ', '') });
     restarted.push(host.start());
-    await expectText('source', /^3 live nodes since/);
+    await expectText('source', /^4 live nodes since/);
     await expectText('overview', /^No problems found\.$/);
     return host;
   }
@@ -93,7 +94,7 @@ describe('the dashboard of `watershed live` @browser', function () {
   it('names the effect of a node that is down, and counts only the running nodes', async () => {
     await expectText('overview', /^No problems found\.$/);
     await federation.kill(COMPUTE);
-    await expectText('source', /^2 live nodes \(1 down\) since/);
+    await expectText('source', /^3 live nodes \(1 down\) since/);
     await expectText('entries', /near\W*0 nodes.*0 nodes \(1 down\)/);
     await expectText('overview', /Members cannot use near: france\/lyon, which provides it, is down\./);
   });
@@ -104,7 +105,7 @@ describe('the dashboard of `watershed live` @browser', function () {
 
   it('sees the node return after its remedy, and shows the paths of its requests', async () => {
     await followRemedy();
-    expect(await page.locator(`${at('node')}[data-state="up"]`).count()).to.equal(3);
+    expect(await page.locator(`${at('node')}[data-state="up"]`).count()).to.equal(4);
     await expectText('entries', /near\W*1 node/);
     await expectAnswer();
   });
@@ -128,7 +129,13 @@ describe('the dashboard of `watershed live` @browser', function () {
 
   it('sees a restarted node stop again', async () => {
     await restarted[0]!.stop('SIGKILL');
-    await expectText('source', /^2 live nodes \(1 down\) since/);
+    await expectText('source', /^3 live nodes \(1 down\) since/);
     await expectText('overview', /france\/lyon/);
+  });
+
+  it('advises starting the provider of an imported model, instead of new peering terms', async () => {
+    await federation.kill('japan/osaka');
+    await expectText('overview', /japan does not offer it now/);
+    expect(await page.textContent(at('overview'))).not.to.include('new terms');
   });
 });
