@@ -17,6 +17,7 @@ import { alignColumns, COLUMNS, printLine } from '../terminal/lines.ts';
 import { isSurplus, SURPLUS_BASIS } from '../aggregate/surplus.ts';
 import { ALIKE, formatDifference, formatMeasure } from './study-format.ts';
 import { isGrid, tabulateGrid, type Table } from './study-grid.ts';
+import { SHIFT_MARK } from '../../viz/figures/shifts.ts';
 import { markShifts, type MarkOf } from './study-shifts.ts';
 import { listWarnings } from './study-warnings.ts';
 import { median } from '../../core/kernel/quantile.ts';
@@ -72,8 +73,8 @@ export function printStudy(study: StudyOutcome, analysis: Analysis, words: reado
     notes.unshift('“adopted first” means that the current tariff stays');
   if (shown.some(isByIncome)) notes.unshift(`“poorest” and “richest”: ${explainStudyIncomes(report)}`);
   if (shown.some(isSurplus)) notes.unshift(`consumer surplus is ${SURPLUS_BASIS}`);
-  for (const line of [...legend, ...notes, ...shifts.legend, ...listWarnings(study, analysis)])
-    printLine(line);
+  if (cells.some((cell) => cell.includes(SHIFT_MARK))) notes.push(...shifts.legend);
+  for (const line of [...legend, ...notes, ...listWarnings(study, analysis)]) printLine(line);
   // study.json embeds the first scenario, and the report of any table can show a group of one.
   if (holdsPersonalRows(variants[0].scenario) || variants.some(({ scenario }) => hasMemberRows(scenario)))
     printLine(`privacy  ${PERSONAL_DATA}`);

@@ -42,10 +42,11 @@ export function meanPerRun(
   return sum === undefined ? undefined : sum / runs.length;
 }
 
+/** Invalid variants do not count, because no figure is compared with theirs. */
 export function findVariantShift(metric: Metric, variants: readonly VariantReport[]): Shift | undefined {
   return findShift(
     metric.per,
-    variants.map((one) => meanPerRun(one, metric, 'denominator')),
+    variants.map((one) => (one.isInvalid ? undefined : meanPerRun(one, metric, 'denominator'))),
   );
 }
 

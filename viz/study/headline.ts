@@ -377,7 +377,9 @@ function describeMeans(study: StudyReport, metric: Metric, nameOf: NameOf): stri
       shift,
       `${shift === undefined ? openWith(metric) : subjectOf(metric)} ranges from ${from} to ${to}${describeCoverage(study, metric, [low.i, high.i])}.`,
     );
-  const opening = means.length > 1 ? 'No tested mean differs between the variants. ' : '';
+  const bases = findBaselines(study.variants);
+  const isTested = means.length > 1 && means.some(({ i }) => !study.variants[bases[i]].isInvalid);
+  const opening = isTested ? 'No tested mean differs between the variants. ' : '';
   return leadWithShift(
     shift,
     `${opening}${shift === undefined ? openWith(metric) : subjectOf(metric)} averages ${withUnit(low.mean, metric)} (${describeInterval(low)})${describeCoverage(study, metric, [low.i])}.`,

@@ -1,5 +1,6 @@
 /** Keeps the variants whose figures are invalid out of a study's opening, and says that it did. */
 import type { StudyReport } from '../../sim/study/report.ts';
+import { findBaselines } from '../../sim/study/variant.ts';
 import type { Headline } from '../figures/study-data.ts';
 
 const MAX_NAMED = 3;
@@ -33,6 +34,19 @@ export function describeValidVariants(
   });
   return {
     ...headline,
-    text: `The comparison leaves out ${names}, whose figures are invalid. ${headline.text}`,
+    text: `The comparison leaves out ${names}, whose figures are invalid. ${describeUntested(study)}${headline.text}`,
   };
+}
+
+/** Says how to get the differences of valid variants whose baseline is invalid. Empty if there are none. */
+function describeUntested({ variants }: StudyReport): string {
+  const bases = findBaselines(variants);
+  const valid = [...variants.keys()].filter((i) => !variants[i].isInvalid);
+  const untested = valid.filter((i) => variants[bases[i]].isInvalid);
+  if (untested.length === 0) return '';
+  const cause =
+    untested.length === valid.length
+      ? 'No difference was tested, because the baseline is invalid.'
+      : 'Some differences were not tested, because their baseline is invalid.';
+  return `${cause} To get the differences, list a valid value or scenario first. `;
 }

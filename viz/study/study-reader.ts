@@ -112,7 +112,7 @@ export async function describeResults(
       base: differences === undefined ? null : bases[i],
       means: study.metrics.map(({ name }) => measures[name] && meanOf(measures[name])),
       denominators: study.metrics
-        .map((metric) => meanPerRun(variant, metric, 'denominator') ?? null)
+        .map((metric) => (isInvalid ? null : (meanPerRun(variant, metric, 'denominator') ?? null)))
         .map((one) => one && rounded(one)),
       effects: (differences === undefined ? [] : effects).map(
         (one) =>

@@ -5,6 +5,7 @@ import { join } from 'node:path';
 import { runStudy } from '../../../library/run-study.ts';
 import { simulate } from '../../../sim/run/simulate.ts';
 import { readStudy, scenarioOfRun } from '../../../sim/study/study-folder.ts';
+import { findBaselineShift } from '../../../viz/figures/study-data.ts';
 import { readStudyData, VIEW_LIMITS } from '../../../viz/study/study-reader.ts';
 import { FLEET, readCsv, watershed } from '../../viz/support/study-folders.ts';
 
@@ -45,6 +46,26 @@ describe('a study whose variants need different times', function () {
     const out = join(folder, 'marked');
     const { variants } = await readStudyData(out, readStudy(out), VIEW_LIMITS);
     expect(variants.map(({ label }) => label.endsWith('(invalid)'))).to.deep.equal([false, false, true]);
+  });
+
+  it('says that an invalid baseline leaves the differences untested, and how to get them', () => {
+    const { output } = sweep(
+      'fleet.yaml --set warmUp=39s,15s,20s --seeds 1..2 --metrics answered --out base',
+    );
+    expect(output.replace(/\s+/g, ' '))
+      .to.contain('No difference was tested, because the baseline is invalid.')
+      .and.contain('list a valid value or scenario first')
+      .and.not.contain('No tested mean differs');
+  });
+
+  it('ignores the denominators of an invalid variant', async () => {
+    const { output } = sweep('fleet.yaml --set warmUp=39s,15s,20s --seeds 1..2 --out shifted');
+    expect(output).not.to.contain('†');
+    const out = join(folder, 'shifted');
+    const study = await readStudyData(out, readStudy(out), VIEW_LIMITS);
+    expect(
+      study.metrics.flatMap((_, i) => findBaselineShift(study, study.variants[1], i) ?? []),
+    ).to.deep.equal([]);
   });
 
   it('draws no conclusion if at most one variant is valid', () => {

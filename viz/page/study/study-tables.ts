@@ -45,13 +45,13 @@ export function metricTable(
     variants.map(({ denominators }) => denominators[metric]),
   );
   if (shift !== undefined) header.splice(-1, 0, shift.per);
-  const rows = variants.map(({ label, levels, means, denominators, effects, base }) => [
+  const rows = variants.map(({ label, levels, means, denominators, effects, base, isInvalid }) => [
     label,
     ...settings.map((factor, i) => factor.levels[levels[i]].label),
     String(means[metric]?.count ?? 0),
     formatMean(means[metric]),
     ...(companion === undefined ? [] : [formatMean(means[metrics.indexOf(companion)])]),
-    ...(shift === undefined ? [] : [formatFigure(denominators[metric] ?? 0)]),
+    ...(shift === undefined ? [] : [isInvalid ? '–' : formatFigure(denominators[metric] ?? 0)]),
     means[metric]?.method ?? '',
     ...(!hasEffects ? [] : base === null ? ['baseline', '', '', ''] : effectCells(effects[metric])),
   ]);
