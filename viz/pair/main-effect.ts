@@ -124,7 +124,7 @@ function compare(measure: Measure, runs: Pair<Summary>): (MainEffect & Ranked)[]
   return [{ ...measure, ...ratio.total, isMinor, text }];
 }
 
-function listVotes({ proposals = [], decisions = [] }: Summary): Vote[] {
+export function listVotes({ proposals = [], decisions = [] }: Partial<Summary>): Vote[] {
   return proposals.map(({ cluster, proposal, fate }) => ({
     body: cluster,
     proposal,

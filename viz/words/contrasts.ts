@@ -41,6 +41,6 @@ export function compareVotes([a, b]: Pair<readonly Vote[]>): (Finding & { readon
   });
 }
 
-function listWinners({ elected = [] }: Vote): string {
+export function listWinners({ elected = [] }: Vote): string {
   return listOf(elected.toSorted()) || 'nobody';
 }

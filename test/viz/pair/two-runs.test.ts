@@ -214,6 +214,23 @@ describe('two runs side by side', function () {
       await page.close();
     });
 
+    it('lists the winners of an election if they differ', async () => {
+      for (const winner of ['ana', 'ben']) {
+        cpSync(pathOf('short'), pathOf(winner), { recursive: true });
+        const file = pathOf(`${winner}/summary.json`);
+        const vote = { cluster: 'eu', proposal: 'seats' };
+        const proposals = [{ ...vote, fate: 'passed' }];
+        const decisions = [{ ...vote, elected: [winner] }];
+        writeFileSync(
+          file,
+          JSON.stringify({ ...JSON.parse(readFileSync(file, 'utf8')), proposals, decisions }),
+        );
+      }
+      const page = await openExport('ana', 'ben');
+      expect(await page.innerText(at('results'))).to.match(/Winners of seats in eu\s+ana\s+ben/);
+      await page.close();
+    });
+
     it('exports runs of different lengths as one offline file', async () => {
       const page = await openExport('short', 'late');
       expect(await page.textContent(at('divergence'))).to.equal(

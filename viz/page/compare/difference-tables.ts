@@ -5,6 +5,8 @@ import type { SettingDifference } from '../../../sim/scenario/differences.ts';
 import { findShift } from '../../../sim/study/denominators.ts';
 import { markShift, SHIFT_LEGEND } from '../../figures/shifts.ts';
 import type { Failures } from '../../data/failures.ts';
+import { listVotes } from '../../pair/main-effect.ts';
+import { listWinners } from '../../words/contrasts.ts';
 import { labelOf, PLACE_LABELS, PLACES } from '../../words/outcomes.ts';
 import { element } from '../elements.ts';
 import { labelOfOutcome, labelOfPodOutcome } from '../outcomes-chart.ts';
@@ -135,8 +137,10 @@ function resultsOf(
   for (const place of PLACES) count(`Served ${PLACE_LABELS[place]}`, requests.servedBy[place]);
   countAll((how) => `Pod requests: ${labelOfPodOutcome({ failures }, how)}`, summary.pods?.ended);
   countAll((how) => `Agents: ${labelOf(how)}`, summary.agents?.ended);
-  for (const { proposal, cluster, fate } of summary.proposals ?? [])
-    measure(`Proposal ${proposal} in ${cluster}`, fate);
+  for (const vote of listVotes(summary)) {
+    measure(`Proposal ${vote.proposal} in ${vote.body}`, vote.outcome);
+    if (vote.elected !== undefined) measure(`Winners of ${vote.proposal} in ${vote.body}`, listWinners(vote));
+  }
   // Later months replace earlier ones.
   for (const { cluster, cashMicros, currency } of summary.money ?? [])
     measure(`Final cash of ${cluster}`, cashMicros / 1_000_000, currency);
