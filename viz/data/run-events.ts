@@ -20,6 +20,8 @@ export type EventKind =
   | 'trust'
   | 'decision'
   | 'contested'
+  | 'removed'
+  | 'readmitted'
   | 'bill'
   | 'payment'
   | 'debt';
@@ -73,6 +75,29 @@ export function findDecisions({ proposals }: Decisions, header: FrameHeader): Ru
         ? []
         : [{ atUs: entry.contestedUs, kind: 'contested' as const, text: `${label}, “${title}”`, subject }]),
     ]);
+  });
+}
+
+/** Returns an event whenever a vote's removal of a node takes effect or ends. */
+export function findRemovals({ rules }: Decisions): RunEvent[] {
+  const removedIn = new Map<string, string[]>();
+  return rules.flatMap(({ cluster, sinceUs: atUs, settings }) => {
+    const before = removedIn.get(cluster) ?? [];
+    const after = settings
+      .filter(({ what, value }) => what === 'node' && value === 0)
+      .map(({ name }) => name);
+    removedIn.set(cluster, after);
+    const tell = (kind: EventKind, name: string, text: string): RunEvent => {
+      return { atUs, kind, text: `${name} ${text}`, subject: { kind: 'node', name } };
+    };
+    return [
+      ...after.flatMap((name) =>
+        before.includes(name) ? [] : tell('removed', name, 'was removed by a vote'),
+      ),
+      ...before.flatMap((name) =>
+        after.includes(name) ? [] : tell('readmitted', name, 'may be a member again'),
+      ),
+    ];
   });
 }
 

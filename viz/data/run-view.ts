@@ -6,7 +6,7 @@ import { Histories } from './histories.ts';
 import { mergeFrames } from './frame-merge.ts';
 import type { LatencyBucket, LatencyQuery } from './latencies.ts';
 import { findDebtRefusals, groupFailures } from './failures.ts';
-import { findDebts, findDecisions, findEvents, type RunEvent } from './run-events.ts';
+import { findDebts, findDecisions, findEvents, findRemovals, type RunEvent } from './run-events.ts';
 import { parseLine, readBytes, readLines } from './line-file.ts';
 import { upgradeElections } from '../../migrations/results/elections.ts';
 import { pathOf, type RunFiles } from './run-files.ts';
@@ -178,7 +178,8 @@ export class RunView implements View {
   async events(): Promise<readonly RunEvent[]> {
     const { breaches = [], debts = [] } = (this.summary ?? {}) as Partial<Summary>;
     const facts = this.hasFacts ? (await this.readFacts()).items : [];
-    const decided = findDecisions(await this.decisions(), this.header);
+    const decisions = await this.decisions();
+    const decided = [...findDecisions(decisions, this.header), ...findRemovals(decisions)];
     const refusals = debts.length === 0 ? undefined : findDebtRefusals(await groupFailures(this));
     const billed = findDebts(debts, refusals, this.header);
     const events = [...findEvents(facts, breaches, this.header), ...decided, ...billed];

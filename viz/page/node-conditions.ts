@@ -1,9 +1,11 @@
 import { isMisbehaving } from '../words/byzantine.ts';
+import { findRemovedNodes } from './nodes.ts';
 import { findIsolated, namesIn, overlaps } from './partitions.ts';
 import type { ShownFault, Store } from './store.ts';
 
 /** What is wrong with a node, apart from its process state. In order of precedence. */
 export const CONDITION_LABELS = {
+  removed: 'removed by a vote',
   byzantine: 'Byzantine',
   'cut-off': 'cut off',
   quarantined: 'quarantined',
@@ -14,7 +16,7 @@ export type Condition = keyof typeof CONDITION_LABELS;
 /** The faults that a node's state already shows. */
 const SHOWN_AS_STATE = ['crash', 'pause'];
 
-/** Finds the nodes that are Byzantine, cut off from their cluster, in quarantine or the target of a fault. */
+/** Finds the nodes that are removed, Byzantine, cut off from their cluster, in quarantine or the target of a fault. */
 export class NodeConditions {
   private readonly store: Store;
   private readonly numbers: ReadonlyMap<string, number>;
@@ -37,8 +39,9 @@ export class NodeConditions {
 
   /** The conditions that occur at any time in the run. */
   get occurring(): Condition[] {
-    const { header, frames } = this.store;
+    const { header, frames, events } = this.store;
     const found = new Set(this.targets.map(({ condition }) => condition));
+    if (events.some(({ kind }) => kind === 'removed')) found.add('removed');
     if (header.byzantine !== undefined) found.add('byzantine');
     if (frames.some(({ quarantined }) => quarantined !== undefined)) found.add('quarantined');
     return inOrder(found);
@@ -53,6 +56,8 @@ export class NodeConditions {
     const add = (node: number, condition: Condition): void => {
       found.set(node, inOrder(new Set([...(found.get(node) ?? []), condition])));
     };
+    for (const name of findRemovedNodes(this.store))
+      if (this.numbers.has(name)) add(this.numbers.get(name)!, 'removed');
     for (const one of header.byzantine ?? [])
       if (isMisbehaving(one, atUs)) add(this.numbers.get(one.node)!, 'byzantine');
     for (const node of frame?.quarantined ?? []) add(node, 'quarantined');

@@ -41,6 +41,17 @@ export function findDownNodes(store: Store): Set<string> {
   return new Set(store.header.nodes.flatMap(({ name }, i) => (states[i] === 'down' ? name : [])));
 }
 
+/** Returns the names of the nodes that a vote has removed from their cluster at the playback position. */
+export function findRemovedNodes({ events, positionUs }: Store): Set<string> {
+  const removed = new Set<string>();
+  for (const { kind, subject, atUs } of events) {
+    if (atUs > positionUs) break;
+    if (kind === 'removed') removed.add(subject!.name);
+    if (kind === 'readmitted') removed.delete(subject!.name);
+  }
+  return removed;
+}
+
 export function mainTypeRank(types: readonly string[]): number {
   const rank = MAIN_TYPES.findIndex((type) => types.includes(type));
   return rank < 0 ? MAIN_TYPES.length - 1 : rank;

@@ -35,6 +35,7 @@ export interface RunSummary
         | 'beyondModel'
         | 'malice'
         | 'refused'
+        | 'serving'
         | 'agents'
         | 'debts'
         | 'fast'
@@ -111,7 +112,8 @@ export class Store {
   readonly summary: RunSummary | null;
   /** Faults with their actual times. A fault that an event triggers has no planned time. */
   readonly faults: readonly ShownFault[];
-  private readonly events: readonly RunEvent[];
+  /** A recorded run's events, in time order. */
+  readonly events: readonly RunEvent[];
   private readonly trustEvents: readonly RunEvent[];
   /** Times are relative to the start of the run or live federation. */
   readonly startUs = 0;

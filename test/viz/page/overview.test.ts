@@ -19,6 +19,21 @@ import { recordRun } from '../support/recorded-run.ts';
 
 const at = (name: string): string => `[data-test="${name}"]`;
 const MARKUP = '<img src=x onerror=alert(1)>';
+const REMOVAL = `
+scenario: removal
+duration: 2min
+include: [regions.yaml, models.yaml, machines.yaml]
+clusters:
+  france:
+    region: eu/fr
+    operators: { count: 3 }
+    nodes: { gateway: 2, index: 2, helper: 1 }
+    governance:
+      ballot: 20s
+      proposals:
+        - { at: 20s, by: 1, name: out, nodes: { france/helper-1: false }, for: 1..3 }
+        - { at: 70s, by: 1, name: back, nodes: { france/helper-1: true }, for: 1..3 }
+`;
 
 describe('the opening screen of a run @browser', function () {
   this.timeout(60_000);
@@ -79,6 +94,37 @@ describe('the opening screen of a run @browser', function () {
     await visit(served.url + (await served.addRun('warned', path)));
     expect(await page.innerText('.overview .is-warning + dd')).to.match(/^The run is too short .* Set /);
     await expectAccessible(page);
+  });
+
+  it('opens with the share of requests within the objective if answers miss it', async () => {
+    const path = join(folder, 'slow');
+    const users = [ask(10_000, { streamed: '100%', rate: '1/s', until: '50s' })];
+    recordRun(path, scenarioOf(users, { objective: { perToken: '1ms' } }));
+    await visit(served.url + (await served.addRun('slow', path)));
+    expect(await page.innerText('.overview')).to.match(
+      /\b0 % of the requests met the latency objective\. All \d+ .*were answered/,
+    );
+  });
+
+  it('marks a node and stops counting it while a vote has removed it', async () => {
+    const path = join(folder, 'removed');
+    writeFileSync(`${path}.yaml`, REMOVAL);
+    recordRun(path, loadScenario(`${path}.yaml`));
+    const url = served.url + (await served.addRun('removed', path));
+    for (const [seconds, nodes, providers, marks] of [
+      [30, '5 of 5 nodes up, 0', '1 node', 0],
+      [60, '4 of 5 nodes up, 1 removed by a vote', '0 nodes (1 removed)', 1],
+      [110, '5 of 5 nodes up, 0', '1 node', 0],
+    ] as const) {
+      await visit(`${url}#view=map&t=${seconds}`);
+      await page.click(at('tab-models'));
+      await page.waitForSelector(`${at('entries')} .entry-note:text-is("${providers}")`, { timeout: 3_000 });
+      expect(await page.textContent('body')).to.include(nodes);
+      expect(await page.locator('[data-node="france/helper-1"][data-condition="removed"]').count()).to.equal(
+        marks,
+      );
+      await page.close();
+    }
   });
 
   it('explains a vote that late ballots extended', async () => {

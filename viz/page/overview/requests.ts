@@ -1,6 +1,7 @@
 import { findDebtRefusals, type FailureGroup } from '../../data/failures.ts';
 import { greatest } from 'd3';
-import { counted, formatLatency, formatPercent } from '../../../formats/quantity-text.ts';
+import { counted, formatFigure, formatLatency, formatPercent } from '../../../formats/quantity-text.ts';
+import { measureServing } from '../../../sim/record/serving-measurements.ts';
 import { labelOf, reasonOf } from '../../words/outcomes.ts';
 import { MINOR_SHARE } from '../../words/ranking.ts';
 import { shortNodeName } from '../../words/sentences.ts';
@@ -14,13 +15,36 @@ const NEAR_US = 10_000_000;
 /** A fault is named if the failure rate during it is at least this many times the rate at other times. */
 const MIN_RATE_RATIO = 3;
 
-/** The overview always mentions failures if at least this share of all requests failed. */
+/** The overview always mentions failures or a missed objective if they affect at least this share of the requests. */
 const NOTABLE_SHARE = 0.05;
 
 const GUARANTEES = ['one-outcome', 'deadlines-kept', 'regions-honoured'];
 
-/** Describes how many inference requests were answered, and the most common failure. */
+/** Describes the inference requests. The latency objective comes first if it is missed more often than requests fail. */
 export function requestsTopic(evidence: Evidence): Topic | null {
+  const topic = describeAnswers(evidence);
+  const percent = findPercentWithinObjective(evidence);
+  if (topic === null || percent === null) return topic;
+  const { total, failed } = countRequests(evidence);
+  const isMissed = 1 - percent / 100 - failed / total >= MINOR_SHARE;
+  const objective = say`${formatFigure(percent)} % of the requests met the latency objective.`;
+  if (!isMissed) return { ...topic, what: say`${topic.what} ${objective}` };
+  return {
+    ...topic,
+    matter: 'service',
+    what: say`${objective} ${topic.what}`,
+    brief: topic.brief === undefined ? objective : say`${objective} ${topic.brief}`,
+  };
+}
+
+/** Returns the terminal's figure, or null if no request had an objective. */
+function findPercentWithinObjective({ summary }: Evidence): number | null {
+  const figures = summary?.serving === undefined ? [] : measureServing(summary.serving.total);
+  return figures.find(({ metric }) => metric.name === 'within objective, %')?.value ?? null;
+}
+
+/** Describes how many requests were answered, and the most common failure. */
+function describeAnswers(evidence: Evidence): Topic | null {
   const { header, summary, failures, faults } = evidence;
   const { total, answered, failed, open } = countRequests(evidence);
   if (total === 0) return null;
@@ -72,10 +96,11 @@ export function requestsTopic(evidence: Evidence): Topic | null {
   };
 }
 
-/** Returns true if a notable share of all requests failed, apart from the `reported` failures. */
+/** Returns true if a notable share of all requests missed the objective, or failed apart from the `reported` failures. */
 export function hasNotableFailures(evidence: Evidence, reported: number): boolean {
   const { total, failed } = countRequests(evidence);
-  return total > 0 && (failed - reported) / total >= NOTABLE_SHARE;
+  const missed = 1 - (findPercentWithinObjective(evidence) ?? 100) / 100;
+  return total > 0 && Math.max(failed / total, missed) - reported / total >= NOTABLE_SHARE;
 }
 
 /** `total` leaves out the requests that are still open. */

@@ -7,7 +7,7 @@ import {
   type PodState,
   type TrustRow,
 } from '../../../data/status-view.ts';
-import { findDownNodes } from '../../nodes.ts';
+import { findDownNodes, findRemovedNodes } from '../../nodes.ts';
 import { throttleFetch } from '../../polling.ts';
 import {
   buttonOf,
@@ -193,7 +193,9 @@ export class Lists {
   private drawModels(models: readonly ModelRow[]): HTMLElement[] {
     const items: HTMLElement[] = [];
     const down = findDownNodes(this.store);
-    const countRunning = ({ nodes }: ModelRow): number => nodes.filter((node) => !down.has(node)).length;
+    const removed = findRemovedNodes(this.store);
+    const countRunning = ({ nodes }: ModelRow): number =>
+      nodes.filter((node) => !down.has(node) && !removed.has(node)).length;
     let model = '';
     for (const row of models) {
       if (row.model !== model) {
@@ -205,9 +207,14 @@ export class Lists {
       }
       const { button, item } = rowOf('model', row.model);
       const running = countRunning(row);
-      const count =
-        counted(running, 'node') +
-        (running === row.nodes.length ? '' : ` (${row.nodes.length - running} down)`);
+      const removedCount = row.nodes.filter((node) => removed.has(node)).length;
+      const absent = Object.entries({
+        down: row.nodes.length - running - removedCount,
+        removed: removedCount,
+      })
+        .filter(([, nodes]) => nodes > 0)
+        .map(([state, nodes]) => `${nodes} ${state}`);
+      const count = counted(running, 'node') + (absent.length === 0 ? '' : ` (${absent.join(', ')})`);
       const [name, note] =
         row.nodes.length === 0
           ? ['Not running', `version ${row.version}`]

@@ -6,8 +6,8 @@ import { counted } from '../../../../formats/quantity-text.ts';
 import type { Frame } from '../../../../sim/record/frame.ts';
 import { shortNodeName } from '../../../words/sentences.ts';
 import { drawDropdown } from '../../choice.ts';
-import { NodeConditions } from '../../node-conditions.ts';
-import { MEMBERSHIP_LABELS, nodesOf } from '../../nodes.ts';
+import { CONDITION_LABELS, NodeConditions } from '../../node-conditions.ts';
+import { findRemovedNodes, MEMBERSHIP_LABELS, nodesOf } from '../../nodes.ts';
 import type { ViewContext } from '../../page-view.ts';
 import { rovingFocus } from '../../roving-focus.ts';
 import type { Store } from '../../store.ts';
@@ -213,8 +213,11 @@ export class WorldMap {
   private speak(): void {
     const { clock, header } = this.store;
     if (clock.isPlaying || clock.isFollowing || this.layout === null) return;
-    const out = this.frame?.states.filter((state) => state !== 'up').length ?? header.nodes.length;
-    const up = `${header.nodes.length - out} of ${header.nodes.length} nodes up`;
+    const removed = findRemovedNodes(this.store);
+    const serving = header.nodes.filter(
+      ({ name }, i) => this.frame?.states[i] === 'up' && !removed.has(name),
+    );
+    const up = `${serving.length} of ${header.nodes.length} nodes up${removed.size === 0 ? '' : `, ${removed.size} removed by a vote`}`;
     const { cutCount, silentCount } = this.links;
     const silent = silentCount === 0 ? '' : ` ${silentCount} without a session.`;
     const doubted = this.frame?.regards?.length ?? 0;
@@ -230,11 +233,16 @@ export class WorldMap {
     if (frame === null) return lines;
     const jobs = marks.reduce((sum, { node }) => sum + frame.loads[node], 0);
     const views = new Map(frame.regards);
-    const unwell = marks.filter(({ node }) => frame.states[node] !== 'up' || views.has(node));
+    const removed = findRemovedNodes(this.store);
+    const isRemoved = (node: number): boolean => removed.has(header.nodes[node].name);
+    const unwell = marks.filter(
+      ({ node }) => frame.states[node] !== 'up' || views.has(node) || isRemoved(node),
+    );
     const named = unwell.slice(0, MAX_NAMED).map(({ node }) => {
       const state = frame.states[node];
       const view = views.get(node);
       const words = [
+        ...(isRemoved(node) ? [CONDITION_LABELS.removed] : []),
         ...(state === 'up' ? [] : [state]),
         ...(view === undefined ? [] : [MEMBERSHIP_LABELS[view]]),
       ];
