@@ -6,7 +6,7 @@ import { formatFigure } from '../../formats/quantity-text.ts';
 export const ALIKE = 'alike';
 
 /** Returns two cells: the mean and its interval. */
-export function formatEstimate(estimate: Estimate | null): [string, string] {
+function formatEstimate(estimate: Estimate | null): [string, string] {
   if (estimate === null) return ['–', ''];
   return formatSmall(estimate) ?? [formatFigure(estimate.mean), formatInterval(estimate)];
 }

@@ -22,6 +22,7 @@ const EXAMPLES = readdirSync(join(ROOT, 'examples'), { recursive: true, encoding
 const EXTENSIONS: Readonly<Record<string, string>> = {
   'examples/clusters/rival.yaml': 'examples/clusters/rival.ts',
   'examples/extensions/vote.yaml': 'examples/extensions/cautious.ts',
+  'examples/serving/prefix.yaml': 'examples/serving/prefix.ts',
 };
 
 function watershed(...words: string[]): string {

@@ -69,7 +69,7 @@ describe('routing, retry and scaling policies', function () {
         '0'.repeat(64),
       );
       expect(record.summary.requests.ok).to.be.above(0);
-      expect(storedRunOf(record).warnings).to.include.members([...(record.summary.warnings ?? [])]);
+      expect(storedRunOf(record).warnings).to.include.deep.members([...(record.summary.typedWarnings ?? [])]);
       return record.summary.warnings?.join();
     };
     const reads = 'choose: ({ candidates, maxTokens }) => candidates[maxTokens % candidates.length]';
