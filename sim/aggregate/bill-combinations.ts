@@ -3,10 +3,13 @@
  *
  * A charge is a linear function of use between two block limits. So a suitable combination of tariffs cancels for
  * everyone below a limit, and its sum depends only on the members above it. The number of members is public too, and
- * with it a combination can cancel for everyone above a limit.
+ * with it a combination can cancel for everyone above a limit. Three tariffs can cancel on both sides of a range of use.
  */
 import { sumOf } from '../base/arithmetic.ts';
-import { isFew } from './bill-dependents.ts';
+import { isFew, MIN_MEMBERS } from './bill-dependents.ts';
+
+/** Limits the search, which takes one fit per member. So many members can fill every fifth of a breakdown. */
+const MAX_OUTLIERS = 5 * MIN_MEMBERS;
 
 /** The charges for use behind one sum of bills, by member. */
 type Charges = readonly number[];
@@ -40,6 +43,7 @@ function isolate(charges: Charges, others: readonly Charges[], coinMicros: numbe
   return [
     findRest(charges, others, byUse, coinMicros),
     findRest(charges, [constant, ...others], byUse.toReversed(), coinMicros),
+    findOutliers(charges, others, coinMicros),
   ].filter(({ length }) => length > 0);
 }
 
@@ -61,31 +65,64 @@ function findRest(
   return cancelled <= others.length ? [] : order.slice(cancelled);
 }
 
-/** Returns true if these members' charges are a combination of `others`, apart from rounding. It uses Gram–Schmidt. */
+/** Returns the members who remain if `others` cancel `charges` for everyone else, wherever they are in the order of use. */
+function findOutliers(charges: Charges, others: readonly Charges[], coinMicros: number): number[] {
+  const members = [...charges.keys()];
+  const outliers: number[] = [];
+  while (outliers.length < Math.min(MAX_OUTLIERS, charges.length / 2)) {
+    const { values } = remainderOf(charges, others, members, coinMicros);
+    let worst = 0;
+    for (let i = 1; i < values.length; i++) if (Math.abs(values[i]) > Math.abs(values[worst])) worst = i;
+    outliers.push(...members.splice(worst, 1));
+    if (members.length > 2 * others.length && cancels(charges, others, members, coinMicros))
+      return outliers.filter((member) => !cancels(charges, others, [...members, member], coinMicros));
+  }
+  return [];
+}
+
+/** Returns true if these members' charges are a combination of `others`, apart from rounding. */
 function cancels(
   charges: Charges,
   others: readonly Charges[],
   members: number[],
   coinMicros: number,
 ): boolean {
+  return isZero(remainderOf(charges, others, members, coinMicros));
+}
+
+/** Returns the part of these members' charges that no combination of `others` explains, by Gram–Schmidt. */
+function remainderOf(
+  charges: Charges,
+  others: readonly Charges[],
+  members: number[],
+  coinMicros: number,
+): Column {
   const basis: Column[] = [];
-  const addsNothing = (all: Charges): boolean => {
-    const column = { values: Float64Array.from(members, (member) => all[member]), error: coinMicros };
+  const reduce = (all: Charges): Column => {
+    const column = { values: new Float64Array(members.length), error: coinMicros };
+    for (let i = 0; i < members.length; i++) column.values[i] = all[members[i]];
     for (const other of basis) subtractProjection(column, other);
-    const isSpanned = column.values.every((value) => Math.abs(value) <= column.error);
-    if (!isSpanned) basis.push(column);
-    return isSpanned;
+    return column;
   };
-  others.forEach(addsNothing);
-  return addsNothing(charges);
+  for (const other of others) {
+    const column = reduce(other);
+    if (!isZero(column)) basis.push(column);
+  }
+  return reduce(charges);
+}
+
+function isZero({ values, error }: Column): boolean {
+  return values.every((value) => Math.abs(value) <= error);
 }
 
 function subtractProjection(column: Column, { values, error }: Column): void {
   const factor = dot(values, column.values) / dot(values, values);
-  values.forEach((value, i) => (column.values[i] -= factor * value));
+  for (let i = 0; i < values.length; i++) column.values[i] -= factor * values[i];
   column.error += Math.abs(factor) * error;
 }
 
 function dot(one: Float64Array, other: Float64Array): number {
-  return one.reduce((sum, value, i) => sum + value * other[i], 0);
+  let sum = 0;
+  for (let i = 0; i < one.length; i++) sum += one[i] * other[i];
+  return sum;
 }

@@ -296,6 +296,20 @@ describe("the board's amounts", function () {
     expect(shown(40, bottom)).to.deep.equal(['a', 'b']);
   });
 
+  it('are withheld if three sums together isolate a member between their block limits', () => {
+    const freeUpTo = (name: string, tokens: number): string =>
+      `${name}: { from: 3mo, fixed: 8EUR, blocks: [{ upTo: ${tokens}, price: 0EUR }, { price: 0.05EUR }] }`;
+    const text = withTariffs(freeUpTo('p', 280_000), freeUpTo('q', 350_000), freeUpTo('r', 420_000));
+    const shown = (...between: number[]): string[] => {
+      const uses = [...range(20, 270, 15), ...between, ...range(450, 1_200, 50)];
+      const rows = uses.map((use) => ({ group: 'homes', use, income: 2_000 }));
+      return clusterFor(text, rows).breakdowns.map(({ name }) => name);
+    };
+    expect(shown(398)).to.deep.equal(['p', 'q']);
+    expect(shown(300, 345, 398)).to.deep.equal(['p', 'q']);
+    expect(shown(...range(290, 420, 10))).to.deep.equal(['p', 'q', 'r']);
+  });
+
   it('are withheld after the response if only two members respond', () => {
     const rows = range(20).map((i) => ({ group: 'homes', use: 900, income: i < 2 ? 11 : 900 }));
     const board = clusterFor(COOPERATIVE, rows);
