@@ -1,4 +1,5 @@
 /** Gives the files of a comparison the same prices for today, if they describe the same members. */
+import { sumOf } from '../base/arithmetic.ts';
 import { STATE_TODAY, todaysPricesOf, withTodaysPrices } from '../scenario/aggregate/todays-prices.ts';
 import type { ResolvedCluster, ResolvedScenario, ResolvedWorkload } from '../scenario/resolved.ts';
 import { StudyError, type Variant } from './variant.ts';
@@ -54,9 +55,12 @@ function describeUse({ members, users, meanGapUs }: ResolvedWorkload): string[] 
   return members.requests.map((requests, row) => `${requests} ${members.contextTokens?.[row]}`);
 }
 
-/** A file may add or remove a group, and still have the same members otherwise. */
+/** A file may add or remove a group. The shared groups must then have most of the members of the smaller cluster. */
 function isSame(one: Membership, other: Membership): boolean {
-  return one.everyone === other.everyone || [...one.groups.keys()].some((use) => other.groups.has(use));
+  const count = (groups: Iterable<ResolvedWorkload>): number => sumOf([...groups], ({ users }) => users);
+  const shared = [...one.groups].filter(([use]) => other.groups.has(use)).map(([, group]) => group);
+  const smaller = Math.min(count(one.groups.values()), count(other.groups.values()));
+  return one.everyone === other.everyone || count(shared) > smaller / 2;
 }
 
 /** Another table can describe another cooperative, or the same one in another month or with one more member. */

@@ -9,7 +9,8 @@ import type { ResolvedCluster, ResolvedScenario } from '../resolved.ts';
 import type { ResolvedPrices } from './resolved-aggregate.ts';
 
 /** The line that a scenario needs if today's prices cannot be inferred. */
-export const STATE_TODAY = 'aggregate: { today: { fixed: AMOUNT, blocks: [{ price: AMOUNT }] } }';
+export const STATE_TODAY =
+  'aggregate: { today: { fixed: AMOUNT, blocks: [{ price: AMOUNT }], lifeline: N, prepaid: N } }';
 
 export function firstPricesOf({ tariffs: [first], prepaidTokens }: ResolvedEconomy): ResolvedPrices {
   const { fixedMicros, lifelineRequests, blocks } = first;

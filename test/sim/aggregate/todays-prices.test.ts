@@ -129,6 +129,18 @@ describe("today's prices", () => {
       }
     });
 
+    it('are not taken from a file that shares only a small group', () => {
+      const withGuest = (name: string, csv: string): string => {
+        write(name, csv);
+        return fromFile(name).replace(/\]\s*$/, ', { file: guest.csv, name: guests }]');
+      };
+      write('guest.csv', CSV.split('\n').slice(0, 2).join('\n'));
+      const others = withGuest('b.csv', csvOfMembers(sampleMembers(90)));
+      expect(() => runSecond(COOP + withGuest('a.csv', CSV), DEARER + others)).to.throw(
+        /lifeline: N, prepaid: N/,
+      );
+    });
+
     it("are a file's own if it states them", () => {
       const own = stating('{ fixed: 50EUR }').replace('data.csv', 'others.csv');
       expect(runSecond(COOP + TABLE, DEARER + own).tariffChoices).to.equal(undefined);
