@@ -166,14 +166,19 @@ function isVouchedFor({ speakers }: TrustLog, peer: number): boolean {
 }
 
 /** Returns a listed node's attested level, if an unexpired attestation came with its manifest or with a ruling. */
-function attestedIn({ machines }: World, { node }: Machine, peer: number, wallUs: number): number {
+function attestedIn(world: World, { node }: Machine, peer: number, wallUs: number): number {
   const { directory } = node.index!;
   const slot = directory.slotOf(peer);
-  const isAttested = directory
+  const inForce = directory
     .at(slot)
-    .attestations.some((one, i) => ((directory.validAt(slot) >> i) & 1) === 1 && isInForce(one, wallUs));
-  const { attestedTrust } = machines[peer].spec;
-  if (isAttested) return attestedTrust;
+    .attestations.filter((one, i) => ((directory.validAt(slot) >> i) & 1) === 1 && isInForce(one, wallUs));
+  const subject = world.machines[peer];
+  const { attestedTrust } = subject.spec;
+  // Once a cluster requires audits, a new attestation alone grants at most community trust (R8.1-4).
+  const auditsSinceWallUs = node.config.decided?.auditsSinceWallUs ?? Infinity;
+  const lacksAudit =
+    inForce.every((one) => one.fromWallUs >= auditsSinceWallUs) && !wasVerified(world, subject);
+  if (inForce.length > 0) return lacksAudit ? Math.min(attestedTrust, COMMUNITY) : attestedTrust;
   const grant = node.config.ruled?.get(peer)?.grant ?? null;
   return grant !== null && isInForce(grant, wallUs) ? Math.min(grant.level, attestedTrust) : 1;
 }
