@@ -1,11 +1,11 @@
 /** The rule that decides whether some hosts are a majority. reconfiguration.ts has its safety argument. */
 import type { Peer } from '../kernel/peers.ts';
-import { LEFT } from '../membership/member.ts';
-import { hasDeparted } from '../membership/members.ts';
+import { ALIVE, LEFT } from '../membership/member.ts';
+import { hasDeparted, memberStateOf } from '../membership/members.ts';
 import type { Node } from '../membership/node.ts';
 import type { HostSet } from '../schema/host-sets.ts';
 import { isRemoved } from '../trust/genesis.ts';
-import { attendanceOf, hostsIn, isRetired, type Attendance } from './host-set.ts';
+import { attendanceOf, hostsIn, isChanging, isRetired, type Attendance } from './host-set.ts';
 import { diskOf, UNKNOWN_DISK, type Majority } from './state.ts';
 
 /** Returns true if these hosts, with the disks that they last reported, are a majority whichever pending changes take effect. */
@@ -123,4 +123,19 @@ export function findShortfall(
   const silent = intact.filter((host) => !reached.includes(host));
   if (set === null && silent.length === 0) return null;
   return { silent, lost, needsReset: !mayFormMajority(node, majority, intact) };
+}
+
+/**
+ * Returns true while the running hosts are changing the set, or have yet to add one of them to it. Until they finish,
+ * more than half of the hosts may be no majority. A change that these hosts cannot complete does not count.
+ */
+export function isSetChanging(node: Node, majority: Majority, known: readonly Peer[]): boolean {
+  const running = known.filter((host) => host === node.self || memberStateOf(node, host) === ALIVE);
+  const { set } = majority.stored;
+  if (set === null) return running.length > 1 && running.length === known.length;
+  const isListed = (host: Peer): boolean => {
+    const reported = diskOf(node, majority, host);
+    return set.disks.some((one) => one.host === host && (reported === null || one.disk === reported));
+  };
+  return (set.disks.some(isChanging) || !running.every(isListed)) && mayFormMajority(node, majority, running);
 }

@@ -2,18 +2,18 @@
 import { CHECK_US, type Message } from '../base/message.ts';
 import { noteDecision, reply } from '../base/send.ts';
 import { apiKeys } from '../economy/api-keys/api-keys.ts';
-import { isKeyHost } from '../economy/api-keys/hosts.ts';
+import { isKeyHost, memberHostsOf } from '../economy/api-keys/hosts.ts';
 import { apiKeysIn } from '../economy/api-keys/key-status.ts';
 import { findFoundingShortfall, viewKeyHosts } from '../economy/api-keys/majority.ts';
 import { keysOf } from '../economy/api-keys/state.ts';
 import { Step as FeatureStep } from '../feature/feature.ts';
 import type { Envelope } from '../kernel/envelope.ts';
 import { SECOND_US, type Now } from '../kernel/time.ts';
-import { findShortfall, type HostView, type Shortfall } from '../majority/counting.ts';
+import { findShortfall, isSetChanging, type HostView, type Shortfall } from '../majority/counting.ts';
 import { resetSet } from '../majority/reconfiguration.ts';
 import type { Majority } from '../majority/state.ts';
 import { isStarted } from '../membership/members.ts';
-import { viewPodHosts } from '../pods/metadata/majority.ts';
+import { possibleHosts, viewPodHosts } from '../pods/metadata/majority.ts';
 import { rollback } from '../rollback/rollback.ts';
 import { rollbackStatusOf } from '../rollback/state.ts';
 import { declareRollback, nextDate } from '../rollback/transitions.ts';
@@ -85,6 +85,15 @@ export function majoritiesOf(node: Node, now: Now): Majorities | null {
     keyHosts: keys && stateOf(keys.majority, viewKeyHosts(node, keys, now)),
     firstKey: keys === null ? findFoundingShortfall(node) : null,
   };
+}
+
+/** Returns true while the pod hosts or the key hosts are changing their set. It does not change the node. */
+export function areHostsChanging(node: Node): boolean {
+  const { pods } = node;
+  if (pods !== null && isSetChanging(node, pods.majority, possibleHosts(node, pods))) return true;
+  const keys = isKeyHost(node) ? apiKeysIn(node) : null;
+  // A key host adds new members to its own list only at its next round of replication.
+  return keys !== null && isSetChanging(node, keys.majority, memberHostsOf(node));
 }
 
 function onResetOrder(step: Step, { isPreview }: ResetMajority, envelope: Envelope): void {

@@ -5,6 +5,7 @@ import { billingStatusOf } from '../../core/economy/usage/completeness.ts';
 import { bitOfType, type MEMBER_STATES } from '../../core/membership/member.ts';
 import { certificateOf, hasLeft, isDeparting } from '../../core/membership/affiliation.ts';
 import { isStarted } from '../../core/membership/members.ts';
+import { areHostsChanging } from '../../core/node/majorities.ts';
 import { VERSION } from '../../core/node/version.ts';
 import type { Peer } from '../../core/kernel/peers.ts';
 import type { Certificate, Seed } from '../../core/schema/admission-documents.ts';
@@ -92,9 +93,11 @@ export interface NodeReport {
   readonly unverifiedApiKeys?: number;
   /** Null unless the node is a pod host. It is absent if the core is not running. */
   readonly pods?: (PodHealth & { readonly damageFound: number }) | null;
-  /** Absent unless the node runs and its cluster has a ledger. */
+  /** True while the set of hosts that count towards a majority is changing. Absent like `pods`. */
+  readonly areHostsChanging?: boolean;
   /** Overdue debts between this cluster and others. */
   readonly debts?: readonly Problem[];
+  /** Absent unless the node runs and its cluster has a ledger. */
   readonly billing?: BillingReport;
   /** Whether the cluster serves its members. Absent like `pods`. */
   readonly service?: Diagnosis;
@@ -201,6 +204,7 @@ export async function reportRunning(host: AdminHost): Promise<NodeReport> {
     })),
     unverifiedApiKeys: node.gateway === null ? 0 : countKeysBeforeDisk(node, live.driver.readClocks()),
     pods: pods && { ...pods, damageFound: live.damageFound },
+    areHostsChanging: areHostsChanging(node),
     debts: listDebtProblems(node, live.driver.readClocks().wallUs),
     ...(billing && { billing: { gap: describeGap(live), isReplicated: billing.isReplicated } }),
     diskFaults: [...(live.disk.scrub?.faults.values() ?? [])],

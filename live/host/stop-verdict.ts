@@ -22,6 +22,11 @@ export function stopVerdictOf(report: NodeReport | null): StopVerdict | null {
   if (report?.pods === undefined) return null;
   const isOutside = report.standing === 'left' || report.standing === 'removed';
   const reasons = isOutside ? [] : [...podReasons(report), ...billingReasons(report)];
+  if (!isOutside && report.areHostsChanging === true)
+    reasons.push({
+      message: 'A host has joined, left or got a new disk, and the majority does not reflect that yet.',
+      remedy: `${WAIT} If this lasts a minute, run \`watershed node status\` on the other hosts.`,
+    });
   if (!isOutside && report.diskFaults?.length)
     reasons.push({
       message: 'Its folder is damaged, so it may lose records or fail to start again.',

@@ -39,6 +39,11 @@ export function otherHostsOf(node: Node, { hosts }: ApiKeys): Peer[] {
     .map(({ host }) => host);
 }
 
+/** Returns the key hosts in the member table. */
+export function memberHostsOf(node: Node): Peer[] {
+  return [...new Set(HOST_TYPES.flatMap((type) => membersOf(node, type)))];
+}
+
 /** Merges the member table and another host's list into this node's list. */
 export function updateHosts(step: KeysStep, keys: ApiKeys, reported: HostList = []): void {
   const { node } = step;
@@ -49,7 +54,7 @@ export function updateHosts(step: KeysStep, keys: ApiKeys, reported: HostList = 
     if (host >= 0) merged.set(host, Math.max(changes, merged.get(host) ?? 0));
   // An outdated board may have listed a host that the member table has already forgotten.
   for (const host of departed) if (merged.get(host) === 0) merged.set(host, 1);
-  for (const host of new Set(HOST_TYPES.flatMap((type) => membersOf(node, type)))) {
+  for (const host of memberHostsOf(node)) {
     const changes = merged.get(host) ?? 0;
     const hasChanged = memberStateOf(node, host) === (changes % 2 === 0 ? LEFT : ALIVE);
     merged.set(host, Math.min(changes + Number(hasChanged), Number.MAX_SAFE_INTEGER));

@@ -1,6 +1,7 @@
 import { expect } from 'chai';
 import fc from 'fast-check';
 import { createRandom, drawBelow } from '../../../core/kernel/rng.ts';
+import { areHostsChanging } from '../../../core/node/majorities.ts';
 import { itProperty } from '../../support/property.ts';
 import { SECOND_US } from '../../support/rig.ts';
 import { HostCluster, NAMES } from './host-cluster.ts';
@@ -138,6 +139,8 @@ describe('random changes of one to five hosts', () => {
       cluster.drops = () => false;
       cluster.restart(...cluster.admitted);
       watch(40);
+      const changing = cluster.running.filter((name) => areHostsChanging(cluster.node(name)));
+      expect(changing, 'the hosts that still ask their owners to wait').to.deep.equal([]);
       if (history.isUnshared) expect(cluster.reads(cluster.ben, founders[0])).to.equal(false);
       const { body } = cluster.reset(founders[0]);
       if (!steps.some(({ act }) => /wipe|restore|remove|leave/.test(act)))
