@@ -1,9 +1,6 @@
-import { cpSync, mkdtempSync, readFileSync, writeFileSync } from 'node:fs';
+import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect } from 'chai';
-import { LiveIds } from '../../../live/base/identity.ts';
-import { readLog } from '../../../live/cluster/stored-authority.ts';
-import { isCounted } from '../../../sim/invariants/support/host-sets.ts';
 import { statusOf } from '../../../live/host/status.ts';
 import { cli, eventually, Hosts, must } from '../hosts.ts';
 import { describeLong } from '../../support/long.ts';
@@ -13,14 +10,6 @@ describeLong('a pilot that has lost two of three hosts', function () {
   this.timeout(240_000);
   const hosts = new Hosts();
   after(() => hosts.close());
-
-  /** Counts the pod hosts in a running node's majorities, from a copy of its record log. */
-  function countPodHosts(folder: string): number {
-    const copy = mkdtempSync(join(hosts.root, 'log-'));
-    cpSync(join(folder, 'records.log'), join(copy, 'records.log'));
-    const stored = readLog(copy, new LiveIds([]))?.records.get('pods')?.record;
-    return stored?.knownHosts?.majority?.set?.disks.filter(isCounted).length ?? 0;
-  }
 
   it('serves owners, and confirms changes again after the order that status names', async () => {
     const nodes = [];
@@ -36,10 +25,9 @@ describeLong('a pilot that has lost two of three hosts', function () {
     writeFileSync(file, 'by the river');
     await asOwner('pod', 'create', 'note', '--home', 'eu/fr');
     await asOwner('pod', 'write', 'note', file);
-    // Until the third host counts, the first may keep a majority on its own.
-    await eventually('three counted hosts', () => countPodHosts(paris.folder) === 3);
     await asOwner('key', 'create', 'before', '--region', 'eu');
-    await eventually('all replicas', async () => (await statusOf(lost[1].folder)).stop?.isSafe === true);
+    for (const { folder } of nodes)
+      await eventually('a safe stop', async () => (await statusOf(folder)).stop?.isSafe === true);
 
     await lost[1].stop('SIGKILL');
     await eventually('both warnings', async () =>

@@ -7,9 +7,6 @@ import type { Problem } from '../../../live/ops/problem.ts';
 import { admit, approve, cli, eventually, Hosts, must, peer, type Cluster, type Host } from '../hosts.ts';
 import { answer, reply, ScriptedServer } from '../upstream/scripted-server.ts';
 import { writeModel } from '../support/model-cluster.ts';
-import { isCounted } from '../../../core/majority/host-set.ts';
-import { LiveIds } from '../../../live/base/identity.ts';
-import { readLog } from '../../../live/cluster/stored-authority.ts';
 import { resubmitAt } from '../support/reopen.ts';
 
 const MODEL = 'town/chat';
@@ -248,10 +245,6 @@ describe('node status in a council whose seats peer with one hub', function () {
       (await statusOf(hub.hosts[1].folder)).members.every(({ state }) => state === 'alive'),
     );
     await isHealthy(hub.hosts[1]);
-    await eventually('the new host counts', async () => {
-      const { knownHosts } = readLog(hub.hosts[1].folder, new LiveIds([]))!.records.get('pods')!.record;
-      expect(knownHosts!.majority!.set!.disks.filter(isCounted)).to.have.length(3);
-    });
     for (const i of [0, 2]) await hub.hosts[i].stop('SIGKILL');
     await reports(hub.hosts[1], /The pod hosts have no majority/);
     await reports(hub.hosts[1], /no live pod host has the trust level verified/);

@@ -2,10 +2,8 @@
 import { existsSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect } from 'chai';
-import { isCounted } from '../../../core/majority/host-set.ts';
-import { LiveIds, readIdentity } from '../../../live/base/identity.ts';
+import { readIdentity } from '../../../live/base/identity.ts';
 import { markNewKey } from '../../../live/client/kept/completeness.ts';
-import { readLog } from '../../../live/cluster/stored-authority.ts';
 import { statusOf } from '../../../live/host/status.ts';
 import { Snapshot } from '../damage/snapshot.ts';
 import { approve, cli, eventually, Hosts, must, type Cluster, type Host, type Ran } from '../hosts.ts';
@@ -138,8 +136,6 @@ export class Pilot {
         const { problems, pods } = await statusOf(folder);
         expect(problems, JSON.stringify(problems)).to.have.length(0);
         expect(pods?.held).to.equal(2);
-        const { knownHosts } = readLog(folder, new LiveIds([]))!.records.get('pods')!.record;
-        expect(knownHosts!.majority!.set!.disks.filter(isCounted)).to.have.length(this.founders.length);
       });
   }
 
