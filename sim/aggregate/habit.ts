@@ -48,6 +48,8 @@ export class Habit {
   private readonly others: number;
   private readonly lifelineSize: number;
   private readonly otherSize: number;
+  /** The monthly requests that the member sends at today's prices. */
+  private readonly requests: number;
   /** The days of a month on which the member is active. Only a change of the lifeline or of demand needs them. */
   private activeDays = NaN;
 
@@ -61,6 +63,7 @@ export class Habit {
     const meanSize = requests === 0 ? 0 : tokens / requests;
     const freeTokens = (isKnown ? use.lifelineTokens : undefined) ?? free * meanSize;
     this.today = today;
+    this.requests = requests;
     this.lifelineSize = free === 0 ? meanSize : freeTokens / free;
     this.otherSize = free >= requests ? meanSize : Math.max(0, tokens - freeTokens) / (requests - free);
     this.billMicros = billTotal(tariff, prepaidTokens, Math.round((requests - free) * this.otherSize)).micros;
@@ -99,7 +102,7 @@ export class Habit {
     const usual = growth * this.lifeline;
     const wanted = growth * (this.lifeline + this.others);
     const isUnchanged = growth === 1 && lifelineRequests === this.today.tariff.lifelineRequests;
-    const lifeline = isUnchanged ? usual : this.estimateLifeline(wanted, lifelineRequests);
+    const lifeline = isUnchanged ? usual : this.estimateWantedLifeline(wanted, lifelineRequests);
     const others = isUnchanged ? this.others : wanted - lifeline;
     // Requests that lose their place in the lifeline keep their size.
     const moved = lifeline < usual ? (usual - lifeline) / others : 0;
@@ -111,20 +114,46 @@ export class Habit {
     };
   }
 
-  /** Spreads the requests over as many days as explain today's use of the lifeline, and corrects the remaining error. */
-  private estimateLifeline(wanted: number, lifelineRequests: number): number {
-    const { tariff, days } = this.today;
+  /**
+   * Returns the tokens that another daily lifeline adds to the bill at today's use, per request that the member sends.
+   * It is negative for a larger lifeline, and does not depend on the demand curve.
+   */
+  addedTokensUnder(lifelineRequests: number): number {
+    const { requests } = this;
+    if (requests === 0 || lifelineRequests === this.today.tariff.lifelineRequests) return 0;
+    const activeDays = this.fitActiveDays(requests);
+    const moved = this.lifeline - this.estimateLifeline(requests, activeDays, requests, lifelineRequests);
+    return (moved * (moved > 0 ? this.lifelineSize : this.otherSize)) / requests;
+  }
+
+  private estimateWantedLifeline(wanted: number, lifelineRequests: number): number {
     const total = this.lifeline + this.others;
-    if (this.lifeline === 0) return withinLifeline(wanted, days, lifelineRequests);
-    const explain = (activeDays: number): number =>
-      withinLifeline(total, activeDays, tariff.lifelineRequests);
-    if (Number.isNaN(this.activeDays)) {
-      this.activeDays = days;
-      for (let i = 0, step = days / 2; i < BISECTIONS && this.others > 0; i++, step /= 2)
-        if (explain(this.activeDays - step) >= this.lifeline) this.activeDays -= step;
-    }
-    const estimate = withinLifeline(wanted, this.activeDays, lifelineRequests);
-    return Math.min(wanted, (estimate * this.lifeline) / explain(this.activeDays));
+    if (Number.isNaN(this.activeDays)) this.activeDays = this.fitActiveDays(total);
+    return this.estimateLifeline(total, this.activeDays, wanted, lifelineRequests);
+  }
+
+  /** Returns the number of days over which `total` monthly requests explain today's use of the lifeline. */
+  private fitActiveDays(total: number): number {
+    const { tariff, days } = this.today;
+    if (this.lifeline === 0 || this.others === 0) return days;
+    let activeDays = days;
+    for (let i = 0, step = days / 2; i < BISECTIONS; i++, step /= 2)
+      if (withinLifeline(total, activeDays - step, tariff.lifelineRequests) >= this.lifeline)
+        activeDays -= step;
+    return activeDays;
+  }
+
+  /** Returns the part of `requests` within a daily lifeline, corrected by the error that `activeDays` leaves for `total`. */
+  private estimateLifeline(
+    total: number,
+    activeDays: number,
+    requests: number,
+    lifelineRequests: number,
+  ): number {
+    const estimate = withinLifeline(requests, activeDays, lifelineRequests);
+    if (this.lifeline === 0) return estimate;
+    const explained = withinLifeline(total, activeDays, this.today.tariff.lifelineRequests);
+    return Math.min(requests, (estimate * this.lifeline) / explained);
   }
 }
 

@@ -175,10 +175,11 @@ export class Subscribers {
         if (this.status[i] !== SUBSCRIBED) return;
         const prepaidTokens = this.planner.prepaidOf(span, i);
         const { lifeline, others } = plan;
-        const usual = today?.[forecasts.length] ?? plan;
-        // Another lifeline moves some of the same requests into the bill, or out of it.
-        const sameUseTokens = Math.round(Math.max(0, usual.others + (usual.lifeline - lifeline)) * tokens);
-        const billMicros = billTotal(tariff, prepaidTokens, Math.round(others * tokens)).micros;
+        const billedTokens = Math.round(others * tokens);
+        const usual = today?.[forecasts.length];
+        const sameUseTokens =
+          usual === undefined ? billedTokens : this.countSameUse(i, usual, tariff, lifeline, tokens);
+        const billMicros = billTotal(tariff, prepaidTokens, billedTokens).micros;
         forecasts.push({
           lifeline,
           others,
@@ -191,6 +192,22 @@ export class Subscribers {
         });
       });
     return forecasts;
+  }
+
+  /** Returns the tokens that a tariff bills for the `usual` use. Another lifeline moves some requests into the bill, or out of it. */
+  private countSameUse(
+    i: number,
+    usual: MemberForecast,
+    { lifelineRequests }: TariffTerms,
+    lifeline: number,
+    requestTokens: number,
+  ): number {
+    const habit = this.planner.habits.at(i);
+    const tokens =
+      habit === undefined
+        ? (usual.others + (usual.lifeline - lifeline)) * requestTokens
+        : usual.sameUseTokens + (usual.lifeline + usual.others) * habit.addedTokensUnder(lifelineRequests);
+    return Math.max(0, Math.round(tokens));
   }
 
   listMembers(): Member[] {

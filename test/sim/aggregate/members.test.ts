@@ -68,6 +68,21 @@ describe('a table of members', () => {
     expect(() => loadCoop(csv, TABLE, 'aggregate.today={ lifeline: 20 }')).not.to.throw();
   });
 
+  it("bills the table's tokens at today's use under another lifeline, whatever the assumed response", () => {
+    const billOf = (csv: string, today: number, next: number, worth: string): number =>
+      runCoop(
+        csv,
+        TABLE + VOTE,
+        ...charging(`lifeline: ${today}`, 'blocks: [{ price: 0.05EUR }]'),
+        `economy.tariffs={ next: { from: 3mo, lifeline: ${next} } }`,
+        `economy.people.worth=${worth}`,
+      ).tariffChoices![0].tariffs[0].cohorts[0].billsAtSameUse;
+    const shortFree = 'requests,tokens,lifeline_requests,lifeline_tokens\n400,1000000,200,100000';
+    expect(billOf(shortFree, 10, 0, '0.1EUR')).to.equal(60);
+    const noneFree = 'requests,tokens\n150,150000';
+    expect(billOf(noneFree, 0, 5, '0.05EUR')).to.equal(billOf(noneFree, 0, 5, '100EUR'));
+  });
+
   it('frees few more requests of a member who sends them in bursts, when the lifeline doubles', () => {
     const csv = 'requests,tokens,lifeline_requests,group\n300,300000,40,bursts\n300,300000,300,steady';
     const doubled = 'economy.tariffs={ doubled: { from: 3mo, lifeline: 40 } }';
