@@ -194,7 +194,7 @@ export class AggregateSimulation {
       this.violations.push(`${invariant} in ${name}, month ${this.month + 1}: ${violation}`);
   }
 
-  private judge(): Pick<AggregateResult, 'verdict' | 'reasons'> {
+  private judge(warnings: readonly Warning[]): Pick<AggregateResult, 'verdict' | 'reasons'> {
     const { scenario, settings } = this.context;
     if (this.violations.length > 0) return { verdict: 'violated', reasons: [...this.violations] };
     if (this.hasOverflowed) return { verdict: 'unknown', reasons: [this.describeOverflow()] };
@@ -203,6 +203,9 @@ export class AggregateSimulation {
         verdict: 'unknown',
         reasons: [`the run stopped after ${this.month} of ${settings.months} months`],
       };
+    // Invalid figures can neither meet nor miss an expectation.
+    const validity = withholdPass<'pass'>({ verdict: 'pass', reasons: [] }, warnings);
+    if (validity.verdict !== 'pass') return validity;
     const { misses, gaps } = judgeSuccessRates(scenario, this.periods, this.outages);
     if (misses.length > 0) return { verdict: 'violated', reasons: misses };
     return { verdict: gaps.length > 0 ? 'unknown' : 'pass', reasons: gaps };
@@ -261,7 +264,7 @@ export class AggregateSimulation {
       seed: scenario.seed,
       version: VERSION,
       digest: digest.hex(),
-      ...withholdPass(this.judge(), warnings),
+      ...this.judge(warnings),
       warnings: warnings.map(({ text }) => text),
       typedWarnings: warnings,
       violations: violations.length,

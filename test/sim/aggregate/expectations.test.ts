@@ -40,6 +40,17 @@ describe('expectations in aggregate mode', () => {
     expect([verdictIn('eu'), verdictIn('americas')]).to.deep.equal(['violated', 'unknown']);
   });
 
+  it('does not report a miss that comes from invalid figures', () => {
+    const { verdict, reasons } = town(
+      'users=[{ in: town, people: 50, think: 1s, deadline: 60s, demand: azure-conversation-2023, asks: [{ model: m }] }]',
+      'duration=1mo',
+      'economy.blocks.0.price=0EUR',
+      'expect.okAtLeast=90%',
+    );
+    expect(verdict).to.equal('unknown');
+    expect(reasons.join()).to.match(/^town, users.think/);
+  });
+
   it('does not judge a run that was stopped', () => {
     const scenario = load(TOWN, ...OUTAGE, 'expect.okAtLeast=99%');
     expect(simulateAggregate(scenario, scenario.durationUs / 2).verdict).to.equal('unknown');
