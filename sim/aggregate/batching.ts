@@ -1,5 +1,6 @@
 /** Derives a node's capacity from its accelerator profile. */
 import { sumOf } from '../base/arithmetic.ts';
+import { cacheTokensOf } from '../devices/cache-rule.ts';
 import { steadyLatencyUs } from '../devices/profile-times.ts';
 import type { ResolvedNode, ResolvedScenario, ResolvedWorkload } from '../scenario/resolved.ts';
 import { canServe, type FleetNode } from './fleet.ts';
@@ -41,12 +42,17 @@ export function withBatching(node: ResolvedNode, { workloads, models }: Resolved
 }
 
 /** Returns how many requests of the mean size fit a node's KV cache. On average, a running request has half its answer. */
-function countFitting({ accelerator }: ResolvedNode, workloads: readonly ResolvedWorkload[]): number {
+function countFitting(
+  { accelerator, profile }: ResolvedNode,
+  workloads: readonly ResolvedWorkload[],
+): number {
   if (accelerator?.kvCapacity === undefined || workloads.length === 0) return Infinity;
   const rate = sumOf(workloads, ({ meanGapUs }) => 1 / meanGapUs);
   const tokenRate = sumOf(
     workloads,
-    (one) => (meanOf(one.contextTokens) + meanOf(one.generatedTokens) / 2) / one.meanGapUs,
+    (one) =>
+      cacheTokensOf(profile?.cacheLayers, meanOf(one.contextTokens) + meanOf(one.generatedTokens) / 2) /
+      one.meanGapUs,
   );
   return Math.max(1, Math.floor((accelerator.kvCapacity * rate) / tokenRate));
 }

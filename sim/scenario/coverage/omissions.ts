@@ -11,6 +11,9 @@ import {
 import { DEFAULT_PARAMETERS } from '../../../core/schema/parameters.ts';
 import { trackFrom } from '../../../formats/track-fields.ts';
 import { sumOf } from '../../base/arithmetic.ts';
+import { cacheTokensOf } from '../../devices/cache-rule.ts';
+import { contextLimitOf } from '../../devices/context-limit.ts';
+import { profileOf } from '../../devices/model-rates.ts';
 import { TARIFF_PARAMETERS } from '../aggregate/resolved-aggregate.ts';
 import { hasMemberRows } from '../aggregate/resolved-members.ts';
 import { defaultBilling, defaultEconomy } from '../economy/resolve-economy.ts';
@@ -19,7 +22,13 @@ import { defaultPolling, isSetupProposal } from '../governance/resolve-scope.ts'
 import type { ResolvedChange, ResolvedGovernance } from '../governance/resolved-governance.ts';
 import { FIXED_PPM } from '../places/resolve-network.ts';
 import { NODE_DEFAULTS } from '../places/resolve-nodes.ts';
-import type { ResolvedCluster, ResolvedFault, ResolvedScenario, ResolvedWorkload } from '../resolved.ts';
+import type {
+  ResolvedCluster,
+  ResolvedFault,
+  ResolvedNode,
+  ResolvedScenario,
+  ResolvedWorkload,
+} from '../resolved.ts';
 import { isHarmless, isImplemented, isListed, type Section } from './covered-keys.ts';
 import type { AggregateWarningKind } from '../../aggregate/warning-kinds.ts';
 import { formatDuration } from '../../../formats/units.ts';
@@ -57,7 +66,7 @@ const KEYS: Readonly<Record<string, string>> = {
 const NEGLIGIBLE_DELAY = 0.1;
 /** An interval of at least this share of a month, such as `30d`, counts as monthly. */
 const ABOUT_MONTHLY = 0.9;
-/** The quantile of a group's prompts that must fit the nodes' `contextLimit`. */
+/** The quantile of a group's prompts that must fit the nodes' `contextLimit` and `kvCapacity`. */
 const LONG_PROMPT = 0.99;
 
 function keyOf(field: string): string {
@@ -187,17 +196,28 @@ function checkStorage({ pods, clusters }: ResolvedScenario): Omission[] {
 }
 
 function checkContextLimits({ nodes, workloads }: ResolvedScenario): Omission[] {
-  const limited = nodes.filter(({ accelerator }) => accelerator?.contextLimit !== undefined);
+  const limited = nodes.filter(({ accelerator }) => accelerator !== undefined);
   return workloads.flatMap(({ asks, contextTokens }) => {
     const longTokens = Math.ceil(valueAtQuantile(contextTokens, LONG_PROMPT * 2 ** 32));
-    const isExceeded = limited.some(
-      ({ accelerator, installedModels, wantedModels = [] }) =>
-        accelerator!.contextLimit! < longTokens &&
-        asks.some(({ model }) => installedModels.includes(model) || wantedModels.includes(model)),
+    return asks.flatMap(({ model }) =>
+      limited
+        .filter(
+          ({ installedModels, wantedModels = [] }) =>
+            installedModels.includes(model) || wantedModels.includes(model),
+        )
+        .flatMap((node) => checkPromptFits(node, model, longTokens)),
     );
-    const remedy = `Shorten the prompts, or set "contextLimit: ${longTokens}" or more on the nodes`;
-    return isExceeded ? refused('nodes.contextLimit', 'the refusal of long prompts', remedy) : [];
   });
+}
+
+function checkPromptFits(node: ResolvedNode, model: string, promptTokens: number): Omission[] {
+  const { key, tokens } = contextLimitOf(node, model);
+  if (promptTokens <= tokens) return [];
+  const isCache = key === 'kvCapacity';
+  const what = isCache ? 'the refusal of prompts that exceed the KV cache' : 'the refusal of long prompts';
+  const needed = isCache ? cacheTokensOf(profileOf(node, model)?.cacheLayers, promptTokens) : promptTokens;
+  const remedy = `Shorten the prompts, or set "${key}: ${Math.ceil(needed)}" or more on the nodes`;
+  return [refused(`nodes.${key}`, what, remedy)];
 }
 
 function checkWorkload({ trace, packedTrace, ...workload }: ResolvedWorkload): Omission[] {

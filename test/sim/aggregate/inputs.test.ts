@@ -63,8 +63,14 @@ describe('input in aggregate mode', () => {
       'profiles.p={ prefill: { 1: 1ms }, decode: { 1: 1ms }, contextLimit: 1000 }',
       'templates.gpu.profile=p',
     ],
+    [
+      'the refusal of prompts that exceed the KV cache',
+      'kvCapacity: ',
+      'profiles.p={ prefill: { 1: 1ms }, decode: { 1: 1ms }, kvCapacity: 500 }',
+      'templates.gpu.profile=p',
+    ],
   ])
-    it(`refuses ${what}`, () => {
+    it(`refuses to model ${what}`, () => {
       expect(() => load(TOWN, ...settings))
         .to.throw(`aggregate mode cannot model ${what}`)
         .with.property('message')
@@ -123,6 +129,7 @@ describe('input in aggregate mode', () => {
     // A running request has about 1,260 tokens.
     expect(answered(64, ', kvCapacity: 5500')).to.equal(answered(4)).and.be.below(50);
     expect(answered(64)).to.be.above(99);
+    expect(answered(64, ', kvCapacity: 5500, cacheLayers: [{ share: 1, window: 80 }]')).to.be.above(99);
   });
 
   it('derives capacity from the profile of an included template, and keeps the profile in a zoom', () => {
