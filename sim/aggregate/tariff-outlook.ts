@@ -71,15 +71,25 @@ function simulateImposed(
     const tariff = choice?.tariffs.find((one) => one.name === name);
     if (choice === undefined || tariff === undefined || name === choice.opening) return;
     const declared = scenario.clusters[i].economy?.tariffs.find((one) => one.name === name);
-    // A proposal with `prices` declares no tariff, and takes effect after its vote.
     const month =
       declared === undefined
-        ? choice.votes.findLast((vote) => vote.tariff === name)!.month
+        ? findProposedStart(scenario, choice, name)
         : Math.round(declared.fromUs / simulation.context.settings.monthUs);
     cluster.tariffs.impose(withPrices(declared ?? cluster.tariff, tariff), Math.max(1, month));
   });
   while (!simulation.isDone) simulation.step();
   return simulation.result();
+}
+
+/** Returns the first month, from 0, of a proposal with `prices`. It has no `from`, and starts after its vote and the notice period. */
+function findProposedStart(
+  { parameters, aggregate }: ResolvedScenario,
+  { adopted, votes }: TariffChoice,
+  name: string,
+): number {
+  if (adopted?.name === name) return adopted.month - 1;
+  const { month } = votes.findLast((vote) => vote.tariff === name)!;
+  return month - 1 + Math.max(1, Math.round(parameters.tariffNoticeUs / aggregate!.monthUs));
 }
 
 function withPrices(terms: NamedTariff, { name, fixed, lifeline, blocks }: ComparedTariff): NamedTariff {
