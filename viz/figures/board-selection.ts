@@ -2,6 +2,7 @@
 import { ascending, greatest, sum } from 'd3-array';
 import type { Exposure } from '../../sim/aggregate/bill-comparison.ts';
 import type { ComparedTariff, TariffChoice } from '../../sim/aggregate/tariff-choices.ts';
+import { FIRST_TARIFF } from '../../sim/aggregate/tariff-name.ts';
 import { countMembers, splitCohorts, type Grain, type Part, type Split } from './bills.ts';
 import { isFew, MIN_MEMBERS, type Population } from '../../sim/aggregate/bill-dependents.ts';
 import { mergeSmallParts, resistsSubtraction } from './disclosure.ts';
@@ -43,23 +44,25 @@ export function isSafeAlone(tariff: ComparedTariff): boolean {
  * Adds one tariff after another, unless its sums reveal a small group, alone or together with the earlier ones. It takes
  * them by name, so that neither their order in the scenario nor the vote decides which one is withheld.
  */
-export function selectTariffs({ tariffs }: TariffChoice): Selection {
+export function selectTariffs(choice: TariffChoice): Selection {
+  const { tariffs } = choice;
   const jointly = (one: ComparedTariff, other: ComparedTariff): Exposure => {
     const [earlier, later] = [one, other].map((tariff) => tariffs.indexOf(tariff)).sort((a, b) => a - b);
     return tariffs[later].jointExposures[earlier];
   };
-  const safe: ComparedTariff[] = [];
+  const accepted: ComparedTariff[] = [];
   const populations: Population[] = [];
   for (const tariff of tariffs.toSorted((a, b) => ascending(a.name, b.name))) {
     const added = [
       ...populationsOf(tariff),
       ...tariff.combinedExposure,
-      ...safe.flatMap((other) => jointly(tariff, other).atSameUse),
+      ...accepted.flatMap((other) => jointly(tariff, other).atSameUse),
     ];
     if (!areSafe(added)) continue;
-    safe.push(tariff);
+    accepted.push(tariff);
     populations.push(...added);
   }
+  const safe = withoutRevealingTargets(choice, accepted);
   const safeWithResponse = safe.filter((tariff) =>
     areSafe([
       tariff.cohorts.map(({ responding }) => responding),
@@ -69,6 +72,23 @@ export function selectTariffs({ tariffs }: TariffChoice): Selection {
     ]),
   );
   return { safe, safeWithResponse, populations };
+}
+
+/** A tariff that was priced for equal revenue has the sum of its reference, so it is withheld along with that one. */
+function withoutRevealingTargets(
+  choice: TariffChoice,
+  shown: readonly ComparedTariff[],
+): readonly ComparedTariff[] {
+  const { tariffs, opening } = choice;
+  const rest = shown.filter(({ equalRevenue: found }) => {
+    if (found === null) return true;
+    const name = found.reference === FIRST_TARIFF ? opening : found.reference;
+    const reference = tariffs.find((one) => one.name === name);
+    if (reference !== undefined) return shown.includes(reference);
+    // Apart from today's, an unlisted tariff multiplies the prices of an earlier one, which may be withheld.
+    return name === FIRST_TARIFF || shown.length === tariffs.length;
+  });
+  return rest.length === shown.length ? shown : withoutRevealingTargets(choice, rest);
 }
 
 /** Prefers fifths or halves by the cluster's size, unless the other preference lets the page show more splits. */

@@ -269,6 +269,22 @@ describe("the board's amounts", function () {
     expect(board.breakdowns).to.deep.equal([]);
   });
 
+  it('are withheld for a tariff that raises the same revenue as a withheld one', () => {
+    // Both fees are the sum under “top” divided by 100, which would reveal the clinic's charge for use.
+    const tariffsAfter = (blocks: string): Record<string, string[]> => {
+      const text = withTariffs(
+        `top: { from: 1mo, fixed: 9EUR, ${blocks} }`,
+        'flat: { from: 3mo, blocks: [{ price: 0EUR }], equalRevenue: fixed }',
+        'again: { from: 5mo, equalRevenue: fixed }',
+      );
+      return cellsOf(clusterFor(text).atTodaysUse);
+    };
+    for (const name of ['flat', 'again']) {
+      expect(tariffsAfter(TOP)[name].slice(0, 2)).to.deep.equal(['prices withheld', 'withheld']);
+      expect(tariffsAfter(TOP.replace('1500000', '900000'))[name].join()).not.to.contain('withheld');
+    }
+  });
+
   it('are withheld for the same one of two tariffs whose charges are proportional for all members but one', () => {
     const tariffs = [
       'plain: { from: 3mo, fixed: 4EUR, blocks: [{ price: 0.01EUR }] }',
