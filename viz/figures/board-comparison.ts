@@ -30,9 +30,9 @@ export function compareAtTodaysUse(choice: TariffChoice, { safe }: Selection, cu
     const { less, more } = countPayers(tariff.cohorts);
     return {
       name: nameRow(tariff.name),
-      // A price that was set for equal revenue reveals as much as the sum of the bills.
-      detail:
-        isSafe || tariff.equalRevenue === null ? describePrices(tariff, currency) : `prices ${WITHHELD}`,
+      detail: hasRevealingPrices(choice, tariff, safe)
+        ? `prices ${WITHHELD}`
+        : describePrices(tariff, currency),
       cells: [
         isSafe ? formatSum(tariff, 'billsAtSameUse') : WITHHELD,
         ...maskCounts([less!, more, members - less! - more]),
@@ -58,6 +58,23 @@ export function compareAtTodaysUse(choice: TariffChoice, { safe }: Selection, cu
       ...tariffs.filter((tariff) => !safe.includes(tariff)).map(explainWithheld),
     ],
   };
+}
+
+/**
+ * A price that was set for equal revenue reveals as much as the sum of the bills. So do the prices of a tariff from a
+ * later vote, because a proposal with `prices` multiplies those in force.
+ */
+function hasRevealingPrices(
+  { tariffs, votes }: TariffChoice,
+  tariff: ComparedTariff,
+  safe: Selection['safe'],
+): boolean {
+  if (safe.includes(tariff)) return false;
+  if (tariff.equalRevenue !== null) return true;
+  const searches = tariffs.flatMap((one) => (safe.includes(one) ? [] : (one.equalRevenue ?? [])));
+  return votes.some(
+    (vote) => vote.tariff === tariff.name && searches.some(({ month }) => month < vote.month),
+  );
 }
 
 /** The record's own text has exact sums, which have not passed the checks for small groups. */

@@ -269,6 +269,14 @@ describe("the board's amounts", function () {
     expect(board.breakdowns).to.deep.equal([]);
   });
 
+  it('are withheld with the prices of a proposal that multiplies a withheld price', () => {
+    const text = withTariffs(`top: { from: 1mo, fixed: 9.9EUR, ${TOP}, equalRevenue: block 2 }`).replace(
+      'governance: {',
+      '$& proposals: [{ name: cut, at: 3mo, prices: 90% }],',
+    );
+    expect(cellsOf(clusterFor(text).atTodaysUse)['cut'][0]).to.equal('prices withheld');
+  });
+
   it('are withheld for a tariff that raises the same revenue as a withheld one', () => {
     // Both fees are the sum under “top” divided by 100, which would reveal the clinic's charge for use.
     const tariffsAfter = (blocks: string): Record<string, string[]> => {
