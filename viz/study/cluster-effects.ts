@@ -1,4 +1,4 @@
-/** Finds the clusters whose results a change in a total hides. */
+/** Finds the clusters and groups whose results a change in a total hides. */
 import { greatest } from 'd3-array';
 import type { Metric } from '../../sim/study/metric.ts';
 import type { StudyReport } from '../../sim/study/report.ts';
@@ -6,8 +6,9 @@ import { ALPHA } from '../../sim/study/statistics.ts';
 import { NOTABLE_CHANGE } from '../figures/study-data.ts';
 import type { Change } from './decision-effects.ts';
 
-/** A cluster that moves with the total is named if its share moves at least this many times as far. */
+/** A cluster or group that moves with the total is named if it moves at least this many times as far. */
 const OUTSIZED = 1.5;
+const SUBGROUP = /^(poorest|richest|light-use|heavy-use|[^:]+:) /;
 
 export interface ClusterChange extends Change {
   readonly cluster: string;
@@ -24,6 +25,15 @@ export function listClusterMetrics({ metrics }: StudyReport, total: Metric): Met
     (cluster) =>
       names.map((name) => details.find((one) => one.name === `${cluster}: ${name}`)).find(Boolean) ?? [],
   );
+}
+
+/** Returns the change for everyone in place of a subgroup's, unless the subgroup differs clearly or has better evidence. */
+export function preferEveryone(part: Change, changes: readonly Change[]): Change {
+  const name = part.metric.name.replace(SUBGROUP, '');
+  const whole = changes.find(({ metric, variant }) => metric.name === name && variant === part.variant);
+  if (whole === undefined || (part.difference.isSignificant && !whole.difference.isSignificant)) return part;
+  const ratio = part.difference.mean / whole.difference.mean;
+  return ratio > 1 / OUTSIZED && ratio < OUTSIZED ? whole : part;
 }
 
 function clusterOf({ name }: Metric): string {

@@ -12,7 +12,12 @@ import { isByIncome } from '../figures/incomes.ts';
 import { capitalize } from '../figures/names.ts';
 import { describeShift, leadWithShift } from '../figures/shifts.ts';
 import { NOTABLE_CHANGE, type Factor, type Headline } from '../figures/study-data.ts';
-import { findHiddenClusters, listClusterMetrics, type ClusterChange } from './cluster-effects.ts';
+import {
+  findHiddenClusters,
+  listClusterMetrics,
+  preferEveryone,
+  type ClusterChange,
+} from './cluster-effects.ts';
 import {
   chooseDecision,
   describeChangedDecisions,
@@ -309,10 +314,11 @@ function chooseChange(all: readonly Change[]): Change | undefined {
   const first = changes.find(({ size }) => size >= NOTABLE_CHANGE) ?? greatest(changes, ({ size }) => size);
   // A change from 0 to 100 % in every seed has no test, but matters more than a small significant one.
   const unanimous = all.filter(({ difference }) => difference.isAlike);
-  return greatest(
+  const largest = greatest(
     [...changes, ...unanimous].filter(({ metric }) => metric === first?.metric),
     ({ difference }) => Math.abs(difference.mean),
   );
+  return largest && preferEveryone(largest, all);
 }
 
 function describeChange(

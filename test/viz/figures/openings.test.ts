@@ -132,6 +132,14 @@ describe('the opening of a study', () => {
     );
   });
 
+  it('gives the change for everyone if the poorest lose about as much', () => {
+    const scenarios = ['8EUR', '8.2EUR'].map((fixed) =>
+      load({ ...TOWN, economy: { ...TOWN.economy, fixed } }),
+    );
+    expect(study(scenarios).headline).to.include('“consumer surplus” falls').and.not.include('poorest');
+    expect(study(scenarios, ['poorest consumer']).headline).to.include('“poorest consumer surplus” falls');
+  });
+
   it('names other winners before a significant change in a figure', () => {
     const results = [solvent, load({ ...TOWN, economy: { ...TOWN.economy, fixed: '30EUR' } })].map((one, i) =>
       runSeeds(one).map((run) => ({ ...run, decided: { outcomes: `${i}`, winners: `${i}` } })),
