@@ -29,10 +29,14 @@ export function shareTodaysPrices(variants: readonly Variant[], files: readonly 
     for (const own of memberships[i]) {
       const same = earlier.map((all) => all.filter((one) => isSame(one, own))).find(({ length }) => length);
       const first = same?.find(({ cluster }) => cluster.name === own.cluster.name) ?? same?.[0];
-      if (first !== undefined) scenario = adoptPrices(scenario, own, first, files[i]);
-      else if (hasUnclearPrices(own, memberships[i], earlier))
+      if (first !== undefined) {
+        scenario = adoptPrices(scenario, own, first, files[i]);
+        continue;
+      }
+      const unclear = earlier.findIndex((others) => hasUnclearPrices(own, memberships[i], others));
+      if (unclear >= 0)
         throw new StudyError(
-          `${files[i]} has other members and other prices than an earlier file, so it is unclear which prices its members pay today. ` +
+          `${files[i]} has other prices than ${files[unclear]}, and its members or their use differ too, so it is unclear which prices they pay today. ` +
             `Add "${STATE_TODAY}" to it, with the earlier file's prices to simulate a change, or with its own.`,
         );
     }
@@ -55,28 +59,29 @@ function describeUse({ members, users, meanGapUs }: ResolvedWorkload): string[] 
   return members.requests.map((requests, row) => `${requests} ${members.contextTokens?.[row]}`);
 }
 
-/** A file may add or remove a group. The shared groups must then have most of the members of the smaller cluster. */
-function isSame(one: Membership, other: Membership): boolean {
+/** A file may add or remove a group. Most of its members must then be in groups that the earlier file has too. */
+function isSame(earlier: Membership, own: Membership): boolean {
   const count = (groups: Iterable<ResolvedWorkload>): number => sumOf([...groups], ({ users }) => users);
-  const shared = [...one.groups].filter(([use]) => other.groups.has(use)).map(([, group]) => group);
-  const smaller = Math.min(count(one.groups.values()), count(other.groups.values()));
-  return one.everyone === other.everyone || count(shared) > smaller / 2;
+  const shared = [...own.groups].filter(([use]) => earlier.groups.has(use)).map(([, group]) => group);
+  return earlier.everyone === own.everyone || count(shared) > count(own.groups.values()) / 2;
 }
 
-/** Another table can describe another cooperative, or the same one in another month or with one more member. */
+/**
+ * Returns true if an earlier file differs in a price that `aggregate.today` leaves open. Another table can describe
+ * another cooperative, or the same one in another month or with one more member.
+ */
 function hasUnclearPrices(
   own: Membership,
   all: readonly Membership[],
-  earlier: readonly Membership[][],
+  others: readonly Membership[],
 ): boolean {
-  if (own.scenario.aggregate!.today !== undefined) return false;
+  const stated = own.scenario.aggregate!.today;
   const pricesOf = ({ scenario, cluster }: Membership): string =>
-    JSON.stringify(todaysPricesOf(scenario, cluster.name));
-  const counterparts = earlier.flatMap((others) =>
+    JSON.stringify({ ...todaysPricesOf(scenario, cluster.name), ...stated });
+  const counterparts =
     all.length === 1 && others.length === 1
       ? others
-      : others.filter(({ cluster }) => cluster.name === own.cluster.name),
-  );
+      : others.filter(({ cluster }) => cluster.name === own.cluster.name);
   return counterparts.some((one) => pricesOf(one) !== pricesOf(own));
 }
 

@@ -141,6 +141,19 @@ describe("today's prices", () => {
       );
     });
 
+    it('are not taken from a small file for a table that is mostly new', () => {
+      write('few.csv', CSV.split('\n').slice(0, 19).join('\n'));
+      const few = fromFile('few.csv');
+      const grown = few.replace(/\]\s*$/, ', { file: others.csv, name: newcomers }]');
+      expect(() => runSecond(COOP + few, DEARER + grown)).to.throw(/b\.yaml .* than .*a\.yaml/);
+      expect(runSecond(COOP + grown, DEARER + few).tariffChoices![0].today.fixed).to.equal(10);
+    });
+
+    it('must be stated for each price that differs', () => {
+      const partly = stating('{ fixed: 10EUR }').replace('data.csv', 'others.csv');
+      expect(() => runSecond(COOP + TABLE, METERED + partly)).to.throw(/aggregate: \{ today:/);
+    });
+
     it("are a file's own if it states them", () => {
       const own = stating('{ fixed: 50EUR }').replace('data.csv', 'others.csv');
       expect(runSecond(COOP + TABLE, DEARER + own).tariffChoices).to.equal(undefined);
