@@ -48,6 +48,12 @@ export class MonthTotals {
   balanceMicros = 0;
 }
 
+/** The last bills of the subscribers who have left since the start, in units of the currency. */
+export interface LostBills {
+  total: number;
+  largest: number;
+}
+
 /** A person who subscribes in the current month. */
 export interface Member extends Halves {
   readonly number: number;
@@ -80,6 +86,7 @@ const expectProbability = expectNumber(0, 1);
 /** The people of one cluster. Every sample is keyed by the person, so variants of a scenario share their random numbers. */
 export class Subscribers {
   readonly startChecks: StartChecks;
+  readonly lostBills: LostBills = { total: 0, largest: 0 };
   private readonly context: RunContext;
   private readonly people: Population;
   private readonly planner: Planner;
@@ -302,7 +309,11 @@ export class Subscribers {
     );
     if (people.lastMonth[i] === context.month) this.status[i] = CLOSED;
     else if (people.draw(i, CHURN, context.month) < chance) this.status[i] = isSubscribed ? LEFT : SUBSCRIBED;
-    if (isSubscribed && this.status[i] !== SUBSCRIBED) totals.left++;
+    if (isSubscribed && this.status[i] !== SUBSCRIBED) {
+      totals.left++;
+      this.lostBills.total += bill;
+      this.lostBills.largest = Math.max(this.lostBills.largest, bill);
+    }
     if (!isSubscribed && this.status[i] === SUBSCRIBED) totals.returned++;
   }
 

@@ -2,7 +2,8 @@
 import { NEVER_US } from '../../core/kernel/time.ts';
 import type { ResolvedCluster, ResolvedScenario } from '../scenario/resolved.ts';
 import { MICROS } from './context.ts';
-import { AggregateSimulation, simulateAggregate, type AggregateResult } from './simulation.ts';
+import { AggregateSimulation, type AggregateResult } from './simulation.ts';
+import type { LostBills } from './subscribers.ts';
 import type { ComparedTariff, TariffChoice } from './tariff-choices.ts';
 import { FIRST_TARIFF } from './tariff-name.ts';
 import type { NamedTariff } from './tariff-schedule.ts';
@@ -10,11 +11,16 @@ import { todaysEconomyOf } from './todays-use.ts';
 
 const SEEDS = 10;
 
+export interface OutlookRun extends AggregateResult {
+  /** By cluster. They can describe one member, so no file may contain them. */
+  readonly lostBills: ReadonlyMap<string, LostBills>;
+}
+
 /** Each list has one run for each seed. */
 export interface TariffOutlook {
-  readonly asWritten: readonly AggregateResult[];
+  readonly asWritten: readonly OutlookRun[];
   /** The runs in which one tariff replaces the first without a vote, by its name. `FIRST_TARIFF` is today's. */
-  readonly imposed: ReadonlyMap<string, readonly AggregateResult[]>;
+  readonly imposed: ReadonlyMap<string, readonly OutlookRun[]>;
 }
 
 /** Imposes the tariffs at the prices of `choices`. `onProgress` gets the share of the runs that are complete. */
@@ -25,10 +31,10 @@ export function simulateOutlook(
 ): TariffOutlook {
   const names = new Set(choices.flatMap(({ tariffs }) => tariffs.map(({ name }) => name)));
   let done = 0;
-  const repeat = (simulate: (seed: number) => AggregateResult): AggregateResult[] =>
+  const repeat = (start: (seed: number) => AggregateSimulation): OutlookRun[] =>
     Array.from({ length: SEEDS }, (_, i) => {
       onProgress?.(done++ / (SEEDS * (names.size + 2)));
-      return simulate(i + 1);
+      return finish(start(i + 1));
     });
   const fixed = { ...scenario, clusters: scenario.clusters.map(withoutTariffChanges) };
   const clusters = fixed.clusters.map((cluster) =>
@@ -37,14 +43,22 @@ export function simulateOutlook(
       : { ...cluster, economy: todaysEconomyOf(scenario, cluster.name, cluster.economy) },
   );
   const imposed = new Map([
-    [FIRST_TARIFF, repeat((seed) => simulateAggregate({ ...fixed, clusters, seed }))],
+    [FIRST_TARIFF, repeat((seed) => new AggregateSimulation({ ...fixed, clusters, seed }))],
   ]);
   for (const name of names)
     imposed.set(
       name,
-      repeat((seed) => simulateImposed(scenario, new AggregateSimulation({ ...fixed, seed }), choices, name)),
+      repeat((seed) => withImposed(scenario, new AggregateSimulation({ ...fixed, seed }), choices, name)),
     );
-  return { asWritten: repeat((seed) => simulateAggregate({ ...scenario, seed })), imposed };
+  return { asWritten: repeat((seed) => new AggregateSimulation({ ...scenario, seed })), imposed };
+}
+
+function finish(simulation: AggregateSimulation): OutlookRun {
+  while (!simulation.isDone) simulation.step();
+  const lostBills = new Map(
+    simulation.clusters.map(({ name, subscribers }) => [name, subscribers.lostBills]),
+  );
+  return { ...simulation.result(), lostBills };
 }
 
 function withoutTariffChanges(cluster: ResolvedCluster): ResolvedCluster {
@@ -59,13 +73,13 @@ function withoutTariffChanges(cluster: ResolvedCluster): ResolvedCluster {
   };
 }
 
-/** Runs `simulation`, which has no later tariffs, with the named tariff of `scenario` in each cluster that has it. */
-function simulateImposed(
+/** Gives `simulation`, which has no later tariffs, the named tariff of `scenario` in each cluster that has it. */
+function withImposed(
   scenario: ResolvedScenario,
   simulation: AggregateSimulation,
   choices: readonly TariffChoice[],
   name: string,
-): AggregateResult {
+): AggregateSimulation {
   simulation.clusters.forEach((cluster, i) => {
     const choice = choices.find((one) => one.cluster === cluster.name);
     const tariff = choice?.tariffs.find((one) => one.name === name);
@@ -77,8 +91,7 @@ function simulateImposed(
         : Math.round(declared.fromUs / simulation.context.settings.monthUs);
     cluster.tariffs.impose(withPrices(declared ?? cluster.tariff, tariff), Math.max(1, month));
   });
-  while (!simulation.isDone) simulation.step();
-  return simulation.result();
+  return simulation;
 }
 
 /** Returns the first month, from 0, of a proposal with `prices`. It has no `from`, and starts after its vote and the notice period. */

@@ -5,7 +5,7 @@ import type { MonthRecord } from '../../sim/aggregate/records.ts';
 import type { AggregateResult } from '../../sim/aggregate/simulation.ts';
 import type { TariffChoice, TariffVote } from '../../sim/aggregate/tariff-choices.ts';
 import { FIRST_TARIFF } from '../../sim/aggregate/tariff-name.ts';
-import type { TariffOutlook } from '../../sim/aggregate/tariff-outlook.ts';
+import type { OutlookRun, TariffOutlook } from '../../sim/aggregate/tariff-outlook.ts';
 import { findShortfall } from '../words/shortfalls.ts';
 import type { Selection } from './board-selection.ts';
 import { nameRow, WITHHELD, type BoardRow, type BoardTable } from './board-table.ts';
@@ -14,7 +14,7 @@ import { isFew, MIN_MEMBERS } from '../../sim/aggregate/bill-dependents.ts';
 import { capitalize, quoteTariff } from './names.ts';
 import { describeRefusals, votersOf } from './tariff-decision.ts';
 
-type Runs = readonly AggregateResult[];
+type Runs = readonly OutlookRun[];
 
 const NO_RESULT = 'no result';
 /** More contests than this are left to the table. */
@@ -56,12 +56,15 @@ export function describeOutlook(
     });
   return {
     title: `After ${counted(months.at(-1)!.month, 'month')} (simulated)`,
-    lead: `Each tariff was simulated ${asWritten.length} times as if it had been chosen, with the assumed response and with random departures. A range gives the lowest and the highest result, and cash is rounded.`,
+    lead: `Each tariff was simulated ${asWritten.length} times as if it had been chosen, with the assumed response and with random departures. A range gives the lowest and the highest result, and cash is rounded. A deficit means that cash ends below 0.`,
     header: ['Chosen in', 'Members who left', `Cash, ${currency}`, 'Deficit in'],
     rows,
     notes: [
       ...(areSound(asWritten) ? describeDecisions(asWritten, cluster) : []),
       ...[...imposed].flatMap(([name, runs]) => describeInsolvency(runs, cluster, name)),
+      ...(rows.some(({ cells }) => cells.includes(WITHHELD))
+        ? [`Cash is withheld where it could reveal the bills of fewer than ${MIN_MEMBERS} members.`]
+        : []),
       ...(rows.some(({ cells }) => cells.includes(NO_RESULT))
         ? [
             `“${capitalize(NO_RESULT)}” means that some simulations stopped early, gave invalid figures or violated an invariant.`,
@@ -105,17 +108,29 @@ function formatRange(values: readonly number[]): string {
   return low === high ? low : `${low} to ${high}`;
 }
 
-/** Cash is rounded to two digits, so that it does not reveal the bills of a few members who left. */
 function describeEndings(runs: Runs, cluster: string, isCashShown: boolean): string[] {
   if (!areSound(runs)) return [NO_RESULT, NO_RESULT, NO_RESULT];
   const lastOf = (run: AggregateResult): MonthRecord => monthsOf(run, cluster).at(-1)!;
   const endings = runs.map(lastOf);
   const cash = endings.map((one) => Math.round(Number(one.cash.toPrecision(2))) + 0);
+  const ends = [cash.indexOf(Math.min(...cash)), cash.indexOf(Math.max(...cash))];
+  const isSafe = isCashShown && !ends.some((i) => revealsLostBill(runs[i], cluster));
   return [
     describeDepartures(endings.map((one) => one.people - one.subscribers + one.left - one.returned)),
-    isCashShown ? formatRange(cash) : WITHHELD,
+    isSafe ? formatRange(cash) : WITHHELD,
     countRuns(runs, (run) => lastOf(run).cash < 0),
   ];
+}
+
+/**
+ * Readers can calculate the cash without departures, and so the bills that were lost. That reveals one member's bill if
+ * it is most of them, and too large to pass for the bills of a few average members.
+ */
+function revealsLostBill(run: OutlookRun, cluster: string): boolean {
+  const { total, largest } = run.lostBills.get(cluster)!;
+  const months = monthsOf(run, cluster);
+  const meanBill = sum(months, ({ charged }) => charged) / sum(months, ({ subscribers }) => subscribers);
+  return largest > total / 2 && largest >= MIN_MEMBERS * meanBill;
 }
 
 function describeDepartures(counts: readonly number[]): string {

@@ -342,6 +342,19 @@ describe("the board's amounts", function () {
     expect(cellsOf(board.outlook)['metered'][3]).to.equal('withheld');
   });
 
+  it('have no range of cash whose width is the bill of one heavy user who left', () => {
+    const text = withTariffs('metered: { from: 1mo, fixed: 4EUR, blocks: [{ price: 0.01EUR }] }').replace(
+      'churn: none',
+      'churn: dissatisfaction',
+    );
+    const endingsWith = (use: number): string[] => {
+      const rows = range(25).map((i) => ({ group: 'homes', use: i === 0 ? use : 300 + i, income: 2_000 }));
+      return cellsOf(clusterFor(text, rows).outlook)['metered'].slice(2, 4);
+    };
+    expect(endingsWith(30_000)).to.deep.equal(['fewer than 5', 'withheld']);
+    expect(endingsWith(1_800).join()).to.match(/^fewer than 5,[\d,]+ to [\d,]+$/);
+  });
+
   it('do not count a single member whose income is unknown', () => {
     const { notes } = boardFor(COOPERATIVE, tableOf(ROWS).replace(/,\d+\n$/, ',\n'));
     expect(notes.join()).to.contain("Of the incomes, some come from the members' records; some are unknown");
