@@ -56,9 +56,9 @@ export function describeTally(winning: number, losing: number): string {
 }
 
 /** Describes a vote on a tariff that was not the one finally adopted. */
-function describeVote({ tariff, rival, outcome, yes, no, note }: TariffVote): string {
+function describeVote({ tariff, rival, outcome, yes, no, note }: TariffVote, hasTally: boolean): string {
   const name = quoteTariff(tariff);
-  const tally = `, with ${counted(yes, 'vote')} for it and ${formatFigure(no)} against`;
+  const tally = hasTally ? `, with ${counted(yes, 'vote')} for it and ${formatFigure(no)} against` : '';
   if (outcome === 'no quorum') return `the vote on ${name} missed the quorum`;
   if (outcome === 'not counted') return `the vote on ${name} was not counted, because ${note}`;
   if (outcome === 'rejected' && yes + no === 0) return `nobody voted for or against ${name}`;
@@ -87,7 +87,7 @@ function describeOutcome(choice: TariffChoice, lastMonth: number): string {
   if (adopted === null) {
     if (vote === undefined) return `In ${cluster}, ${TODAY} stays: ${describeRefusals(choice)}.`;
     const subject = vote.outcome === 'rejected' ? `${voters} kept ${TODAY}` : `In ${cluster}, ${TODAY} stays`;
-    return `${subject}: ${describeVote(vote)}.`;
+    return `${subject}: ${describeVote(vote, true)}.`;
   }
   const name = quoteTariff(adopted.name);
   const start = `month ${adopted.month}${adopted.month > lastMonth ? ', after the run' : ''}`;
@@ -101,7 +101,7 @@ function describeOutcome(choice: TariffChoice, lastMonth: number): string {
 function describeOtherVotes(choice: TariffChoice): string[] {
   const others = choice.votes.filter((one) => one !== findDecidingVote(choice));
   if (others.length <= MAX_OTHER_VOTES)
-    return others.map((one) => `In month ${one.month}, ${describeVote(one)}.`);
+    return others.map((one) => `In month ${one.month}, ${describeVote(one, true)}.`);
   const passed = sum(others, ({ outcome }) => Number(outcome === 'passed'));
   return [`Of the ${others.length} other proposed tariffs, ${passed} passed.`];
 }
