@@ -2,15 +2,17 @@
 import { existsSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Pair } from '../../sim/run/divergence.ts';
+import { STATE_TODAY } from '../../sim/scenario/aggregate/todays-prices.ts';
 import { matchesWord } from '../../sim/study/analysis.ts';
 import { labelOf } from '../../sim/study/metric.ts';
+import { hasOtherToday } from '../../sim/study/same-today.ts';
 import type { StudyFile } from '../../sim/study/study-folder.ts';
 import { ViewError } from '../../viz/data/view.ts';
 import type { AggregatePair } from '../../viz/figures/aggregate-pair.ts';
 import type { AggregateRun } from '../../viz/figures/aggregate-charts.ts';
 import type { StudyData } from '../../viz/figures/study-data.ts';
 import type { Site } from '../../viz/server.ts';
-import { readAggregatePair, readAggregateRun } from '../../viz/study/aggregate-reader.ts';
+import { readAggregatePair, readAggregateRun, readScenario } from '../../viz/study/aggregate-reader.ts';
 import { writeFigures } from '../../viz/study/figure-files.ts';
 import { holdsPersonalData, resultsHtml } from '../../viz/study/report-file.ts';
 import { openStudy, readStudyData, VIEW_LIMITS } from '../../viz/study/study-reader.ts';
@@ -59,7 +61,7 @@ async function readResults(
   folder: string | Pair<string>,
   pairs: readonly string[] = [],
 ): Promise<[StudyData | AggregateRun | AggregatePair, StudyFile | null]> {
-  if (typeof folder !== 'string') return [await readAggregatePair(folder), null];
+  if (typeof folder !== 'string') return [await readPair(folder), null];
   if (existsSync(join(folder, 'scenario.json'))) return [await readAggregateRun(folder), null];
   const study = existsSync(join(folder, 'study.json')) ? openStudy(folder) : null;
   const renames = new Map(pairs.map(parseLabel));
@@ -74,6 +76,18 @@ async function readResults(
         `--label: no factor, value or file of this study is called "${old}"; the page shows their names`,
       );
   return [data, study];
+}
+
+/** A run fits its members to its own today's prices, so a change of those prices would seem to cost them nothing. */
+async function readPair(folders: Pair<string>): Promise<AggregatePair> {
+  const pair = await readAggregatePair(folders);
+  const [first, second] = folders;
+  if (hasOtherToday(readScenario(first), readScenario(second)))
+    throw new ViewError(
+      `${first} and ${second} assume that their members pay different prices today, so the pair would not show the effect of the change. ` +
+        `Add "${STATE_TODAY}" to the scenario of ${second}, with the prices that its members pay today, and run it again`,
+    );
+  return pair;
 }
 
 function parseLabel(pair: string): [string, string] {

@@ -44,6 +44,17 @@ export function shareTodaysPrices(variants: readonly Variant[], files: readonly 
   });
 }
 
+/** Returns true if `shareTodaysPrices` would change or refuse the second scenario, so that saved runs of both are not comparable. */
+export function hasOtherToday(first: ResolvedScenario, second: ResolvedScenario): boolean {
+  const variants = [first, second].map((scenario) => ({ name: scenario.name, settings: {}, scenario }));
+  try {
+    return shareTodaysPrices(variants, ['first', 'second'])[1].scenario !== second;
+  } catch (error) {
+    if (error instanceof StudyError) return true;
+    throw error;
+  }
+}
+
 function listMemberships(scenario: ResolvedScenario): Membership[] {
   return scenario.clusters.flatMap((cluster) => {
     const own = scenario.workloads.filter((one) => one.cluster === cluster.name && one.traits?.keepsToday);
