@@ -227,10 +227,15 @@ export function reportFailure(error: unknown): number {
   return USAGE;
 }
 
-/** A single scenario exits with its worst verdict. A comparison ignores verdicts, because variants may be meant to fail. */
+/**
+ * A single scenario exits with its worst verdict, and `unknown` counts only if no run failed. A comparison ignores
+ * verdicts, because variants may be meant to fail.
+ */
 function worstOf(runs: Study): number {
   if (runs.variants.length > 1) return 0;
-  return runs.resultsOf(0).reduce((worst, run) => Math.max(worst, EXIT_CODES[run!.verdict as Verdict]), 0);
+  const codes = new Set(runs.resultsOf(0).map((run) => EXIT_CODES[run!.verdict as Verdict]));
+  if (codes.has(EXIT_CODES.violated)) codes.delete(EXIT_CODES.unknown);
+  return Math.max(0, ...codes);
 }
 
 /** The default folder does not depend on the seeds, so a study with more seeds reuses the stored runs. */

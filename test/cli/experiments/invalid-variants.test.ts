@@ -80,6 +80,15 @@ describe('a study whose variants need different times', function () {
     expect(single.status).to.equal(2);
   });
 
+  it('exits with the violation of one seed, although another seed is unknown', () => {
+    const settings = 'warmUp=47s expect.okAtLeast=100% users.0.deadline=2s users.0.rate=4/s'.split(' ');
+    const line = `run fleet.yaml --set ${settings.join(' --set ')} --seeds 1..2 --fast --jobs 1 --out mixed`;
+    const { status } = watershed(folder, ...line.split(' '));
+    const verdicts = readCsv(join(folder, 'mixed', 'measures.csv')).map((row) => row['verdict']);
+    expect(verdicts).to.have.members(['violated', 'unknown']);
+    expect(status).to.equal(1);
+  });
+
   it('gives all variants the longest chosen times, and stores them with each run', async () => {
     const { status, output } = sweep('auto.yaml --set users.0.rate=1/s,0.5/s --seeds 1..1 --out auto');
     expect(status, output).to.equal(0);
