@@ -8,7 +8,7 @@ import type { StudyFile } from '../../sim/study/study-folder.ts';
 const WORDINGS: readonly (readonly [RegExp, WarningType, kind: string])[] = [
   [/^the run is too short/, 'invalid', 'too-short'],
   [/^answers were cut short/, 'invalid', 'answers-cut'],
-  [/^routing policy ".*": it read maxTokens/, 'invalid', 'routing-input'],
+  [/^routing policy ".*": it read maxTokens/, 'note', 'routing-input'],
   [/ also changes today's prices, so members do not react/, 'invalid', 'moved-baseline'],
   [/^memory was a limit/, 'result', 'memory'],
   [/^prompts were refused/, 'result', 'prompts-refused'],

@@ -14,6 +14,7 @@ describe('the warnings that earlier releases stored as text', () => {
       TOO_SHORT,
       'memory was a limit in site: …',
       'a.csv: 3 of 9 rows are not replayed (…)',
+      'routing policy "mine": it read maxTokens, which is 0 because …',
       'else',
     ];
     const { typedWarnings = [] } = upgradeRunWarnings({ warnings }) as Summary;
@@ -21,6 +22,7 @@ describe('the warnings that earlier releases stored as text', () => {
       'invalid too-short',
       'result memory',
       'result partial-trace',
+      'note routing-input',
       'note other',
     ]);
     expect(typedWarnings[0].advice).to.include({ warmUpUs: 13 * MINUTE_US, durationUs: 43 * MINUTE_US });
