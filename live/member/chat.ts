@@ -22,8 +22,8 @@ import { formatDate } from './wording.ts';
 import { counted } from '../../formats/quantity-text.ts';
 
 const LAST_MODEL = `${FOLDER}/model`;
-/** How often a streaming answer is redrawn and stored. */
 const DOUBLE_TAP_MS = 500;
+/** How often a streaming answer is redrawn and stored. */
 const DRAW_MS = 100;
 const SAVE_MS = 1_000;
 /** The limit of `POST /v1/ask`. */
