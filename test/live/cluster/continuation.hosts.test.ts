@@ -147,7 +147,10 @@ describe('R8.2-12: `appoint --recover`', function () {
     expect((await must('decisions', ...as(1, c))).output).to.match(branch);
     for (const number of [1, 2])
       expect((await must('settle', id!, ...as(number, c))).output).to.match(branch);
-    expect(await untilListed(a, /passed +Later/)).to.not.contain('Hidden');
+    // Until the settlement arrives, `a` lists both decisions as a conflict.
+    await eventually('the settlement', async () =>
+      expect(await untilListed(a, /passed +Later/)).to.not.contain('Hidden'),
+    );
   });
 
   itLong('a recovery does not undo a removal that its second signer has read', async () => {
