@@ -77,3 +77,16 @@ export function grantedLevelOf({ board, driver }: LiveNode, peer: number): numbe
   const granted = Math.max(board?.grants.get(peer)?.trust ?? 0, ruled?.grant?.level ?? 0);
   return Math.min(granted, ruled?.ceiling ?? granted);
 }
+
+/** Returns the seeds and former contacts of a node that has no other live member, e.g. just after a restart. */
+export function listAwaitedMembers({
+  driver: { node },
+  departed,
+}: LiveNode): { peer: Peer; address: string }[] {
+  if ((node.membership?.table.liveCount ?? 1) > 1) return [];
+  return [...node.config.seeds, ...node.known].flatMap(({ peer, address }) =>
+    peer === null || peer === node.self || isRemoved(node.config.genesis, peer) || departed.has(peer)
+      ? []
+      : { peer, address },
+  );
+}

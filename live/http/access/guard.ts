@@ -8,6 +8,7 @@ import { isSigned } from '../../base/signed-request.ts';
 import { unlistedValidatorsOf } from '../../../core/governance/known-seats.ts';
 import { peerIdOf } from '../../net/peer-tls.ts';
 import type { LiveNode } from '../../node/live-node.ts';
+import { listAwaitedMembers } from '../../node/roster.ts';
 import { authenticateKey } from './api-key-access.ts';
 import { SignatureError, type Authenticator } from './authenticator.ts';
 import { ANTHROPIC, apiOf } from '../base/apis.ts';
@@ -154,7 +155,8 @@ function tokenOf(request: Request): string | null {
 }
 
 /** Identifies a node by the key that it proved in the TLS handshake on the peer port. Throws Denied for anybody else. */
-function identifyNode({ transport, ids, driver }: LiveNode, { socket }: Request): Principal {
+function identifyNode(live: LiveNode, { socket }: Request): Principal {
+  const { transport, ids, driver } = live;
   const id = peerIdOf(socket);
   if (id === null) {
     const detail =
@@ -170,6 +172,8 @@ function identifyNode({ transport, ids, driver }: LiveNode, { socket }: Request)
   const peer = ids.find(id);
   if (peer !== null && unlistedValidatorsOf(driver.node, Date.now() * 1_000).includes(peer))
     return { peer, roles: ['validator'] };
+  if (listAwaitedMembers(live).some((one) => one.peer === peer))
+    throw new Denied(503, 'NOT_READY', 'this node has not found the other members since it started', 1_000);
   throw new Denied(
     403,
     'NOT_ADMITTED',
