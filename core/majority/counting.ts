@@ -130,7 +130,7 @@ export function findShortfall(
  * more than half of the hosts may be no majority. A change that these hosts cannot complete does not count.
  */
 export function isSetChanging(node: Node, majority: Majority, known: readonly Peer[]): boolean {
-  const running = known.filter((host) => host === node.self || memberStateOf(node, host) === ALIVE);
+  const running = listRunning(node, known);
   const { set } = majority.stored;
   if (set === null) return running.length > 1 && running.length === known.length;
   const isListed = (host: Peer): boolean => {
@@ -138,4 +138,20 @@ export function isSetChanging(node: Node, majority: Majority, known: readonly Pe
     return set.disks.some((one) => one.host === host && (reported === null || one.disk === reported));
   };
   return (set.disks.some(isChanging) || !running.every(isListed)) && mayFormMajority(node, majority, running);
+}
+
+/** Returns true if a host of the set is not running, and the running ones are a majority only with this one. */
+export function isLastOfMajority(node: Node, majority: Majority): boolean {
+  const hosts = hostsIn(majority.current.set);
+  const running = listRunning(node, hosts);
+  const others = running.filter((host) => host !== node.self);
+  return (
+    running.length < hosts.length &&
+    mayFormMajority(node, majority, running) &&
+    !mayFormMajority(node, majority, others)
+  );
+}
+
+function listRunning(node: Node, hosts: readonly Peer[]): Peer[] {
+  return hosts.filter((host) => host === node.self || memberStateOf(node, host) === ALIVE);
 }

@@ -9,7 +9,13 @@ import { keysOf } from '../economy/api-keys/state.ts';
 import { Step as FeatureStep } from '../feature/feature.ts';
 import type { Envelope } from '../kernel/envelope.ts';
 import { SECOND_US, type Now } from '../kernel/time.ts';
-import { findShortfall, isSetChanging, type HostView, type Shortfall } from '../majority/counting.ts';
+import {
+  findShortfall,
+  isLastOfMajority,
+  isSetChanging,
+  type HostView,
+  type Shortfall,
+} from '../majority/counting.ts';
 import { resetSet } from '../majority/reconfiguration.ts';
 import type { Majority } from '../majority/state.ts';
 import { isStarted } from '../membership/members.ts';
@@ -94,6 +100,12 @@ export function areHostsChanging(node: Node): boolean {
   const keys = isKeyHost(node) ? apiKeysIn(node) : null;
   // A key host adds new members to its own list only at its next round of replication.
   return keys !== null && isSetChanging(node, keys.majority, memberHostsOf(node));
+}
+
+/** Returns true if a key host is down, and stopping this one too would end their majority. */
+export function isNeededForKeys(node: Node): boolean {
+  const keys = isKeyHost(node) ? apiKeysIn(node) : null;
+  return keys !== null && isLastOfMajority(node, keys.majority);
 }
 
 function onResetOrder(step: Step, { isPreview }: ResetMajority, envelope: Envelope): void {

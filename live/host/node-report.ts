@@ -5,7 +5,7 @@ import { billingStatusOf } from '../../core/economy/usage/completeness.ts';
 import { bitOfType, type MEMBER_STATES } from '../../core/membership/member.ts';
 import { certificateOf, hasLeft, isDeparting } from '../../core/membership/affiliation.ts';
 import { isStarted } from '../../core/membership/members.ts';
-import { areHostsChanging } from '../../core/node/majorities.ts';
+import { areHostsChanging, isNeededForKeys } from '../../core/node/majorities.ts';
 import { VERSION } from '../../core/node/version.ts';
 import type { Peer } from '../../core/kernel/peers.ts';
 import type { Certificate, Seed } from '../../core/schema/admission-documents.ts';
@@ -29,7 +29,7 @@ import type { Note, Problem } from '../ops/problem.ts';
 import { listRecordNotes } from '../ops/record-notes.ts';
 import { listReplicaNotes } from '../ops/replica-notes.ts';
 import { listUpstreamNotes, reportUpstream, type UpstreamReport } from '../ops/upstream-status.ts';
-import { rosterOf } from '../node/roster.ts';
+import { listAwaitedMembers, rosterOf } from '../node/roster.ts';
 import type { Diagnosis } from '../ops/service-check.ts';
 import type { AdminHost } from './admin-host.ts';
 import { readDocuments } from '../folder/documents.ts';
@@ -95,6 +95,8 @@ export interface NodeReport {
   readonly pods?: (PodHealth & { readonly damageFound: number }) | null;
   /** True while the set of hosts that count towards a majority is changing. Absent like `pods`. */
   readonly areHostsChanging?: boolean;
+  /** True if a key host is down, and the others have no majority without this node. Absent like `pods`. */
+  readonly isNeededForKeys?: boolean;
   /** Overdue debts between this cluster and others. */
   readonly debts?: readonly Problem[];
   /** Absent unless the node runs and its cluster has a ledger. */
@@ -160,10 +162,7 @@ export async function reportRunning(host: AdminHost): Promise<NodeReport> {
   };
   const table = membership?.table;
   const roster = rosterOf(live).slice(1);
-  if ((table?.liveCount ?? 1) === 1)
-    for (const { peer, address } of [...config.seeds, ...node.known])
-      if (peer !== null && peer !== node.self && !isRemoved(config.genesis, peer) && !live.departed.has(peer))
-        add(peer, address, 'unknown');
+  for (const { peer, address } of listAwaitedMembers(live)) add(peer, address, 'unknown');
   // Nodes that have left stay listed until the gossip table forgets them.
   for (let row = 1; table !== undefined && row < table.count; row++) {
     const roles = NODE_TYPES.filter((type) => (table.typesAt(row) & bitOfType(type)) !== 0);
@@ -205,6 +204,7 @@ export async function reportRunning(host: AdminHost): Promise<NodeReport> {
     unverifiedApiKeys: node.gateway === null ? 0 : countKeysBeforeDisk(node, live.driver.readClocks()),
     pods: pods && { ...pods, damageFound: live.damageFound },
     areHostsChanging: areHostsChanging(node),
+    isNeededForKeys: isNeededForKeys(node),
     debts: listDebtProblems(node, live.driver.readClocks().wallUs),
     ...(billing && { billing: { gap: describeGap(live), isReplicated: billing.isReplicated } }),
     diskFaults: [...(live.disk.scrub?.faults.values() ?? [])],

@@ -21,12 +21,9 @@ const WAIT = 'Wait before you stop this node or another one.';
 export function stopVerdictOf(report: NodeReport | null): StopVerdict | null {
   if (report?.pods === undefined) return null;
   const isOutside = report.standing === 'left' || report.standing === 'removed';
-  const reasons = isOutside ? [] : [...podReasons(report), ...billingReasons(report)];
-  if (!isOutside && report.areHostsChanging === true)
-    reasons.push({
-      message: 'A host has joined, left or got a new disk, and the majority does not reflect that yet.',
-      remedy: `${WAIT} If this lasts a minute, run \`watershed node status\` on the other hosts.`,
-    });
+  const reasons = isOutside
+    ? []
+    : [...podReasons(report), ...majorityReasons(report), ...billingReasons(report)];
   if (!isOutside && report.diskFaults?.length)
     reasons.push({
       message: 'Its folder is damaged, so it may lose records or fail to start again.',
@@ -70,6 +67,19 @@ function* podReasons({ pods }: NodeReport): Generator<StopReason> {
   if (confined > 0)
     yield {
       message: `The node knows no other host that may hold ${counted(confined, 'pod')}, which cannot be read while it is stopped.`,
+      remedy: null,
+    };
+}
+
+function* majorityReasons({ areHostsChanging, isNeededForKeys }: NodeReport): Generator<StopReason> {
+  if (areHostsChanging === true)
+    yield {
+      message: 'A host has joined, left or got a new disk, and the majority does not reflect that yet.',
+      remedy: `${WAIT} If this lasts a minute, run \`watershed node status\` on the other hosts.`,
+    };
+  if (isNeededForKeys === true)
+    yield {
+      message: 'A key host is down, so API keys would be refused if this node stopped too.',
       remedy: null,
     };
 }

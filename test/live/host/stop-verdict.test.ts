@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import { areHostsChanging } from '../../../core/node/majorities.ts';
+import { areHostsChanging, isNeededForKeys } from '../../../core/node/majorities.ts';
 import type { NodeReport } from '../../../live/host/node-report.ts';
 import { stopVerdictOf } from '../../../live/host/stop-verdict.ts';
 import { podHealthOf } from '../../../live/node/pod-health.ts';
@@ -11,7 +11,11 @@ const [first, second, third, fourth, fifth] = new HostCluster().ranked;
 function isSafeToStop(cluster: HostCluster, name: string): boolean {
   const node = cluster.node(name);
   const now = cluster.nowOf(cluster.station(name));
-  const report = { pods: podHealthOf(node, new Map(), now), areHostsChanging: areHostsChanging(node) };
+  const report = {
+    pods: podHealthOf(node, new Map(), now),
+    areHostsChanging: areHostsChanging(node),
+    isNeededForKeys: isNeededForKeys(node),
+  };
   return stopVerdictOf(report as NodeReport)!.isSafe;
 }
 
@@ -77,4 +81,20 @@ describe('"Safe to stop" while the hosts change', () => {
     expect(cluster.isLeased(first)).to.equal(false);
     expect(cluster.running.filter((name) => areHostsChanging(cluster.node(name)))).to.deep.equal([]);
   });
+});
+
+describe('"Safe to stop" while a host is down', () => {
+  for (const [size, isSafe] of [
+    [4, false],
+    [5, true],
+  ] as const)
+    it(`says ${isSafe ? 'yes' : 'no'} for one of ${size}, as the others then ${isSafe ? 'accept' : 'refuse'} API keys`, () => {
+      const cluster = new HostCluster().found(...[first, second, third, fourth, fifth].slice(0, size));
+      cluster.stop(fourth);
+      cluster.wait(60);
+      const answer = isSafeToStop(cluster, third);
+      cluster.stop(third);
+      cluster.wait(40);
+      expect([answer, cluster.acceptsKey(first)]).to.deep.equal([isSafe, isSafe]);
+    });
 });
