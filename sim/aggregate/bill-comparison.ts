@@ -2,7 +2,7 @@
 import { compareTexts } from '../../core/kernel/texts.ts';
 import { sumOf } from '../base/arithmetic.ts';
 import { findIsolatedMembers } from './bill-combinations.ts';
-import { Dependents, type Population, type UseCharges } from './bill-dependents.ts';
+import { Dependents, type ChargeSpread, type Population, type UseCharges } from './bill-dependents.ts';
 import { quintilesOfCohort } from './cohorts.ts';
 import { MICROS } from './context.ts';
 import { billTotal } from './demand.ts';
@@ -51,6 +51,8 @@ export interface BillComparison {
   /** All tariffs of a cluster list the same cohorts, in the same order. */
   readonly cohorts: readonly BillRecord[];
   readonly exposure: Exposure;
+  /** The charges for use behind `billsBefore`, `billsAtSameUse` and `billsAfter`. */
+  readonly spreads: Readonly<Record<'before' | 'atSameUse' | 'after', ChargeSpread>>;
   /** The further exposure together with each earlier tariff of the list. */
   readonly jointExposures: readonly Exposure[];
   /** The further exposure at today's use, together with all tariffs whose names sort earlier. */
@@ -87,6 +89,11 @@ export function compareBills(
         ...dependents.ofDifferences([atSameUse], [before]),
       ],
       bills: [...dependents.ofSum(after), ...dependents.ofDifferences([after], [before, atSameUse])],
+    },
+    spreads: {
+      before: dependents.spreadOf(before),
+      atSameUse: dependents.spreadOf(atSameUse),
+      after: dependents.spreadOf(after),
     },
     jointExposures: charges.slice(0, i).map((other) => ({
       atSameUse: dependents.ofDifferences([atSameUse], [other.atSameUse]),

@@ -2,6 +2,7 @@
  * Counts the members on whose use a sum of bills depends, alone or after another sum is subtracted from it. The board's
  * page needs these counts to protect small groups. Fixed charges are public, so only charges for use count.
  */
+import { sumOf } from '../base/arithmetic.ts';
 
 /** The fewest members that an amount on the board's page may describe. */
 export const MIN_MEMBERS = 5;
@@ -21,6 +22,18 @@ export interface UseCharges {
 /** A number of members for each cohort. */
 export type Population = readonly number[];
 
+/** The sum of the charges for use in each cohort, and the largest of them, in micros. */
+export type ChargeSpread = readonly { readonly total: number; readonly largest: number }[];
+
+/** The other members hide the largest charge only if theirs add up to this share of it. */
+const LEAST_COVER = 0.1;
+
+/** Returns true if the sum of these cohorts' charges for use is nearly that of one member. */
+export function isDominated(cohorts: ChargeSpread): boolean {
+  const largest = Math.max(0, ...cohorts.map((one) => one.largest));
+  return sumOf(cohorts, ({ total }) => total) - largest < LEAST_COVER * largest;
+}
+
 export class Dependents {
   /** The members of each cohort, as indexes into `micros`. */
   private readonly cohorts: readonly (readonly number[])[];
@@ -35,6 +48,13 @@ export class Dependents {
   /** Returns the members who have a charge for use. */
   ofSum({ micros }: UseCharges): Population[] {
     return this.count([(member) => micros[member] > 0]);
+  }
+
+  spreadOf({ micros }: UseCharges): ChargeSpread {
+    return this.cohorts.map((members) => ({
+      total: sumOf(members, (member) => micros[member]),
+      largest: members.reduce((most, member) => Math.max(most, micros[member]), 0),
+    }));
   }
 
   /** Returns the members who remain if one of `some` is subtracted from one of `others`. */

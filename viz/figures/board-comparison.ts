@@ -12,7 +12,7 @@ import {
 } from './bill-basis.ts';
 import { countPayers, describePrices } from './bills.ts';
 import { isSafeAlone, type Selection } from './board-selection.ts';
-import { nameRow, WITHHELD, type BoardRow, type BoardTable } from './board-table.ts';
+import { explainWithheldCells, nameRow, WITHHELD, type BoardRow, type BoardTable } from './board-table.ts';
 import { counted } from './chart.ts';
 import { isFew, MIN_MEMBERS } from '../../sim/aggregate/bill-dependents.ts';
 import { maskCount, maskCounts } from './disclosure.ts';
@@ -118,6 +118,7 @@ export function compareWithResponse(
     if (hasUnpaid) cells.push(isUnpaidSafe(tariff, selection) ? formatSum(tariff, 'unpaid') : WITHHELD);
     return { name: nameRow(tariff.name), detail: '', cells };
   };
+  const rows = tariffs.map(rowOf);
   const lowIncomes = totalOf([tariffs[0]], 'lowIncomes');
   return {
     title: 'If members respond to the prices (an assumption)',
@@ -128,8 +129,11 @@ export function compareWithResponse(
       'Pay more',
       ...(hasUnpaid ? [`Unpaid, ${currency} a month`] : []),
     ],
-    rows: tariffs.map(rowOf),
-    notes: lowIncomes === 0 ? [] : [describeLowBudgets(maskCount(lowIncomes, members))],
+    rows,
+    notes: [
+      ...(lowIncomes === 0 ? [] : [describeLowBudgets(maskCount(lowIncomes, members))]),
+      ...explainWithheldCells(rows),
+    ],
   };
 }
 

@@ -1,5 +1,5 @@
 /** The board's table of what depends on chance: the vote, departures and cash, as ranges over the seeds. */
-import { extent, groups, sum } from 'd3-array';
+import { extent, groups, sum, tickStep } from 'd3-array';
 import { formatFigure } from '../../formats/quantity-text.ts';
 import type { MonthRecord } from '../../sim/aggregate/records.ts';
 import type { AggregateResult } from '../../sim/aggregate/simulation.ts';
@@ -8,7 +8,7 @@ import { FIRST_TARIFF } from '../../sim/aggregate/tariff-name.ts';
 import type { OutlookRun, TariffOutlook } from '../../sim/aggregate/tariff-outlook.ts';
 import { findShortfall } from '../words/shortfalls.ts';
 import type { Selection } from './board-selection.ts';
-import { nameRow, WITHHELD, type BoardRow, type BoardTable } from './board-table.ts';
+import { explainWithheldCells, nameRow, WITHHELD, type BoardRow, type BoardTable } from './board-table.ts';
 import { counted } from './chart.ts';
 import { isFew, MIN_MEMBERS } from '../../sim/aggregate/bill-dependents.ts';
 import { capitalize, quoteTariff } from './names.ts';
@@ -56,15 +56,13 @@ export function describeOutlook(
     });
   return {
     title: `After ${counted(months.at(-1)!.month, 'month')} (simulated)`,
-    lead: `Each tariff was simulated ${asWritten.length} times as if it had been chosen, with the assumed response and with random departures. A range gives the lowest and the highest result, and cash is rounded. A deficit means that cash ends below 0.`,
+    lead: `Each tariff was simulated ${asWritten.length} times as if it had been chosen, with the assumed response and with random departures. A range gives the lowest and the highest result, and cash is rounded, coarsely if a heavy user may leave. A deficit means that cash ends below 0.`,
     header: ['Chosen in', 'Members who left', `Cash, ${currency}`, 'Deficit in'],
     rows,
     notes: [
       ...(areSound(asWritten) ? describeDecisions(asWritten, cluster) : []),
       ...[...imposed].flatMap(([name, runs]) => describeInsolvency(runs, cluster, name)),
-      ...(rows.some(({ cells }) => cells.includes(WITHHELD))
-        ? [`Cash is withheld where it could reveal the bills of fewer than ${MIN_MEMBERS} members.`]
-        : []),
+      ...explainWithheldCells(rows),
       ...(rows.some(({ cells }) => cells.includes(NO_RESULT))
         ? [
             `“${capitalize(NO_RESULT)}” means that some simulations stopped early, gave invalid figures or violated an invariant.`,
@@ -112,25 +110,30 @@ function describeEndings(runs: Runs, cluster: string, isCashShown: boolean): str
   if (!areSound(runs)) return [NO_RESULT, NO_RESULT, NO_RESULT];
   const lastOf = (run: AggregateResult): MonthRecord => monthsOf(run, cluster).at(-1)!;
   const endings = runs.map(lastOf);
-  const cash = endings.map((one) => Math.round(Number(one.cash.toPrecision(2))) + 0);
-  const ends = [cash.indexOf(Math.min(...cash)), cash.indexOf(Math.max(...cash))];
-  const isSafe = isCashShown && !ends.some((i) => revealsLostBill(runs[i], cluster));
   return [
     describeDepartures(endings.map((one) => one.people - one.subscribers + one.left - one.returned)),
-    isSafe ? formatRange(cash) : WITHHELD,
+    isCashShown ? formatRange(runs.flatMap((run) => roundCash(run, cluster))) : WITHHELD,
     countRuns(runs, (run) => lastOf(run).cash < 0),
   ];
 }
 
 /**
+ * Returns a run's closing cash with two digits, or else a coarse range that contains it.
+ *
  * Readers can calculate the cash without departures, and so the bills that were lost. That reveals one member's bill if
- * it is most of them, and too large to pass for the bills of a few average members.
+ * it is most of them, and too large to pass for the bills of a few average members. The range is then about half as
+ * wide as that member's bills over the whole run.
  */
-function revealsLostBill(run: OutlookRun, cluster: string): boolean {
+function roundCash(run: OutlookRun, cluster: string): number[] {
   const { total, largest } = run.lostBills.get(cluster)!;
   const months = monthsOf(run, cluster);
+  const { cash } = months.at(-1)!;
   const meanBill = sum(months, ({ charged }) => charged) / sum(months, ({ subscribers }) => subscribers);
-  return largest > total / 2 && largest >= MIN_MEMBERS * meanBill;
+  const isRevealing = largest > total / 2 && largest >= MIN_MEMBERS * meanBill;
+  if (!isRevealing) return [Math.round(Number(cash.toPrecision(2))) + 0];
+  const step = tickStep(0, (largest * months.length) / 2, 1);
+  const low = Math.floor(cash / step) * step;
+  return [low + 0, low + step];
 }
 
 function describeDepartures(counts: readonly number[]): string {

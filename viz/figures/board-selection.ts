@@ -4,7 +4,13 @@ import type { Exposure } from '../../sim/aggregate/bill-comparison.ts';
 import type { ComparedTariff, TariffChoice } from '../../sim/aggregate/tariff-choices.ts';
 import { FIRST_TARIFF } from '../../sim/aggregate/tariff-name.ts';
 import { countMembers, splitCohorts, type Grain, type Part, type Split } from './bills.ts';
-import { isFew, MIN_MEMBERS, type Population } from '../../sim/aggregate/bill-dependents.ts';
+import {
+  isDominated,
+  isFew,
+  MIN_MEMBERS,
+  type ChargeSpread,
+  type Population,
+} from '../../sim/aggregate/bill-dependents.ts';
 import { mergeSmallParts, resistsSubtraction } from './disclosure.ts';
 
 /** In a smaller cluster, most fifths would have to be merged, so halves are tried first. */
@@ -37,7 +43,11 @@ function populationsOf({ cohorts, exposure }: ComparedTariff): Population[] {
 
 /** Returns false if a tariff's sums would reveal a small group even on a page without other tariffs. */
 export function isSafeAlone(tariff: ComparedTariff): boolean {
-  return areSafe(populationsOf(tariff));
+  return areSafe(populationsOf(tariff)) && !spreadsOf(tariff).some(isDominated);
+}
+
+function spreadsOf({ spreads }: ComparedTariff): ChargeSpread[] {
+  return [spreads.before, spreads.atSameUse];
 }
 
 /**
@@ -58,18 +68,20 @@ export function selectTariffs(choice: TariffChoice): Selection {
       ...tariff.combinedExposure,
       ...accepted.flatMap((other) => jointly(tariff, other).atSameUse),
     ];
-    if (!areSafe(added)) continue;
+    if (!isSafeAlone(tariff) || !areSafe(added)) continue;
     accepted.push(tariff);
     populations.push(...added);
   }
   const safe = withoutRevealingTargets(choice, accepted);
-  const safeWithResponse = safe.filter((tariff) =>
-    areSafe([
-      tariff.cohorts.map(({ responding }) => responding),
-      tariff.cohorts.map(({ payMore, payLess }) => payMore + payLess),
-      ...tariff.exposure.bills,
-      ...safe.flatMap((other) => (other === tariff ? [] : jointly(tariff, other).bills)),
-    ]),
+  const safeWithResponse = safe.filter(
+    (tariff) =>
+      !isDominated(tariff.spreads.after) &&
+      areSafe([
+        tariff.cohorts.map(({ responding }) => responding),
+        tariff.cohorts.map(({ payMore, payLess }) => payMore + payLess),
+        ...tariff.exposure.bills,
+        ...safe.flatMap((other) => (other === tariff ? [] : jointly(tariff, other).bills)),
+      ]),
   );
   return { safe, safeWithResponse, populations };
 }
@@ -104,8 +116,10 @@ export function selectSplits(candidates: readonly Split[], selection: Selection)
 function addSplits(
   candidates: readonly Split[],
   grains: readonly Grain[],
-  { safe: [{ cohorts }], populations }: Selection,
+  { safe, populations }: Selection,
 ): SplitSelection {
+  const [{ cohorts }] = safe;
+  const spreads = safe.flatMap(spreadsOf);
   const splits: SplitSelection['splits'][number][] = [];
   const withheld: Split[] = [];
   for (const split of candidates) {
@@ -115,7 +129,9 @@ function addSplits(
     const isSafe = (parts: readonly Part[]): boolean =>
       shown.length === 0 || populations.every((one) => resistsSubtraction([...shown, ...parts], one));
     const parts = grains
-      .map((grain) => mergeSmallParts(splitCohorts(cohorts, split, grain), populations, split !== 'group'))
+      .map((grain) =>
+        mergeSmallParts(splitCohorts(cohorts, split, grain), populations, split !== 'group', spreads),
+      )
       .find((merged) => isInformative(split, merged) && isSafe(merged));
     if (parts === undefined) withheld.push(split);
     else splits.push({ split, parts });

@@ -1,4 +1,5 @@
 /** The format of the tables on the board's page that have a row for each tariff. */
+import { MIN_MEMBERS } from '../../sim/aggregate/bill-dependents.ts';
 import { FIRST_TARIFF } from '../../sim/aggregate/tariff-name.ts';
 import { capitalize, quoteTariff } from './names.ts';
 
@@ -23,4 +24,9 @@ export interface BoardRow {
 
 export function nameRow(tariff: string): string {
   return tariff === FIRST_TARIFF ? capitalize(quoteTariff(tariff)) : tariff;
+}
+
+export function explainWithheldCells(rows: readonly BoardRow[]): string[] {
+  if (!rows.some(({ cells }) => cells.includes(WITHHELD))) return [];
+  return [`Figures are withheld where they could reveal those of fewer than ${MIN_MEMBERS} members.`];
 }

@@ -5,25 +5,36 @@
  * as those with a charge for use for a sum of bills, or those whose charge changes for the difference of two sums.
  */
 import { least, sum } from 'd3-array';
-import { isFew, MIN_MEMBERS, type Population } from '../../sim/aggregate/bill-dependents.ts';
+import {
+  isDominated,
+  isFew,
+  MIN_MEMBERS,
+  type ChargeSpread,
+  type Population,
+} from '../../sim/aggregate/bill-dependents.ts';
 import type { Part } from './bills.ts';
 import { formatNumber } from '../../formats/quantity-text.ts';
 
 /**
- * Merges parts until none has from one to four members of any population. Ordered parts merge with a neighbour. Others
- * merge with the smallest one, and the result gets a neutral label, because a mean of several groups describes none
- * of them. `populations[0]` has all members.
+ * Merges parts until none has from one to four members of any population, or charges that are nearly all one member's.
+ * Ordered parts merge with a neighbour. Others merge with the smallest one, and the result gets a neutral label, because
+ * a mean of several groups describes none of them. `populations[0]` has all members.
  */
 export function mergeSmallParts(
   parts: readonly Part[],
   populations: readonly Population[],
   isOrdered: boolean,
+  spreads: readonly ChargeSpread[] = [],
 ): Part[] {
   const sizeOf = ({ cohorts }: Pick<Part, 'cohorts'>, population = populations[0]): number =>
     sum(cohorts, (i) => population[i]);
   const merged = parts.map(({ cohorts, label }) => ({ cohorts, labels: [label] }));
   while (merged.length > 1) {
-    const small = merged.findIndex((part) => populations.some((one) => isFew(sizeOf(part, one))));
+    const small = merged.findIndex(
+      (part) =>
+        populations.some((one) => isFew(sizeOf(part, one))) ||
+        spreads.some((one) => isDominated(part.cohorts.map((i) => one[i]))),
+    );
     if (small < 0) break;
     const candidates = [...merged.keys()].filter((i) =>
       isOrdered ? Math.abs(i - small) === 1 : i !== small,

@@ -342,17 +342,38 @@ describe("the board's amounts", function () {
     expect(cellsOf(board.outlook)['metered'][3]).to.equal('withheld');
   });
 
-  it('have no range of cash whose width is the bill of one heavy user who left', () => {
+  it('have a range of cash that does not give the bill of one heavy user who left', () => {
     const text = withTariffs('metered: { from: 1mo, fixed: 4EUR, blocks: [{ price: 0.01EUR }] }').replace(
       'churn: none',
       'churn: dissatisfaction',
     );
-    const endingsWith = (use: number): string[] => {
+    const lowestCashWith = (use: number): number => {
       const rows = range(25).map((i) => ({ group: 'homes', use: i === 0 ? use : 300 + i, income: 2_000 }));
-      return cellsOf(clusterFor(text, rows).outlook)['metered'].slice(2, 4);
+      const [, , left, cash] = cellsOf(clusterFor(text, rows).outlook)['metered'];
+      expect(left).to.equal('fewer than 5');
+      return parseInt(cash.replace(',', ''));
     };
-    expect(endingsWith(30_000)).to.deep.equal(['fewer than 5', 'withheld']);
-    expect(endingsWith(1_800).join()).to.match(/^fewer than 5,[\d,]+ to [\d,]+$/);
+    const lowest = [26_000, 30_000, 34_000].map(lowestCashWith);
+    expect(lowest[0]).to.be.within(0, 1_500);
+    expect(lowest.map((cash) => cash % 500)).to.deep.equal([0, 0, 0]);
+    expect(lowestCashWith(1_800) % 500, 'with an ordinary member').to.be.above(0);
+  });
+
+  it("are withheld if the others' charges for use are too small to hide that of a heavy user", () => {
+    const boardWith = (othersUse: number): BoardCluster => {
+      const rows = range(60).map((i) => ({
+        group: i < 6 ? 'shops' : i < 12 ? 'farms' : 'homes',
+        use: i === 0 ? 30_000 : othersUse + i,
+        income: 2_000,
+      }));
+      return clusterFor(COOPERATIVE, rows);
+    };
+    expect(cellsOf(boardWith(10).atTodaysUse)['metered'][1]).to.equal('withheld');
+    const { atTodaysUse, breakdowns } = boardWith(200);
+    expect(cellsOf(atTodaysUse)['metered'][1]).to.equal('676');
+    // The heavy user pays 304 EUR, and each of the others about 6 EUR, of which 4 EUR are fixed.
+    for (const { label, members, after } of breakdowns[0].splits.flatMap(({ rows }) => rows))
+      expect(members * (after - 4), label).not.to.be.within(300, 330);
   });
 
   it('do not count a single member whose income is unknown', () => {
