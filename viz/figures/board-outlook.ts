@@ -110,27 +110,31 @@ function describeEndings(runs: Runs, cluster: string, isCashShown: boolean): str
   if (!areSound(runs)) return [NO_RESULT, NO_RESULT, NO_RESULT];
   const lastOf = (run: AggregateResult): MonthRecord => monthsOf(run, cluster).at(-1)!;
   const endings = runs.map(lastOf);
+  const byCash = runs.toSorted((a, b) => lastOf(a).cash - lastOf(b).cash);
   return [
     describeDepartures(endings.map((one) => one.people - one.subscribers + one.left - one.returned)),
-    isCashShown ? formatRange(runs.flatMap((run) => roundCash(run, cluster))) : WITHHELD,
+    isCashShown
+      ? formatRange([roundCash(byCash[0], cluster)[0], roundCash(byCash.at(-1)!, cluster)[1]])
+      : WITHHELD,
     countRuns(runs, (run) => lastOf(run).cash < 0),
   ];
 }
 
 /**
- * Returns a run's closing cash with two digits, or else a coarse range that contains it.
+ * Returns a run's closing cash as a range: rounded to two digits, or coarsely in both directions.
  *
  * Readers can calculate the cash without departures, and so the bills that were lost. That reveals one member's bill if
  * it is most of them, and too large to pass for the bills of a few average members. The range is then about half as
  * wide as that member's bills over the whole run.
  */
-function roundCash(run: OutlookRun, cluster: string): number[] {
+function roundCash(run: OutlookRun, cluster: string): [low: number, high: number] {
   const { total, largest } = run.lostBills.get(cluster)!;
   const months = monthsOf(run, cluster);
   const { cash } = months.at(-1)!;
   const meanBill = sum(months, ({ charged }) => charged) / sum(months, ({ subscribers }) => subscribers);
   const isRevealing = largest > total / 2 && largest >= MIN_MEMBERS * meanBill;
-  if (!isRevealing) return [Math.round(Number(cash.toPrecision(2))) + 0];
+  const rounded = Math.round(Number(cash.toPrecision(2))) + 0;
+  if (!isRevealing) return [rounded, rounded];
   const step = tickStep(0, (largest * months.length) / 2, 1);
   const low = Math.floor(cash / step) * step;
   return [low + 0, low + step];
