@@ -30,7 +30,7 @@ export const TOP_LEVEL = [
 ];
 
 /** Generated folders, which .gitignore must list. */
-export const GENERATED = ['node_modules', 'dist', 'runs', 'coverage'];
+export const GENERATED = ['node_modules', 'dist', 'runs'];
 
 function listFilesAt(root: string, path: string): string[] {
   const stats = statSync(join(root, path), { throwIfNoEntry: false });
