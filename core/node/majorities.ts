@@ -5,7 +5,7 @@ import { apiKeys } from '../economy/api-keys/api-keys.ts';
 import { isKeyHost, memberHostsOf } from '../economy/api-keys/hosts.ts';
 import { apiKeysIn } from '../economy/api-keys/key-status.ts';
 import { findFoundingShortfall, viewKeyHosts } from '../economy/api-keys/majority.ts';
-import { keysOf } from '../economy/api-keys/state.ts';
+import { keysOf, type ApiKeys } from '../economy/api-keys/state.ts';
 import { Step as FeatureStep } from '../feature/feature.ts';
 import type { Envelope } from '../kernel/envelope.ts';
 import { SECOND_US, type Now } from '../kernel/time.ts';
@@ -80,7 +80,7 @@ export interface Majorities {
 export function majoritiesOf(node: Node, now: Now): Majorities | null {
   if (!isStarted(node) || now.monoUs < (node.membership?.startedUs ?? 0) + CONTACT_US) return null;
   const { pods } = node;
-  const keys = isKeyHost(node) ? apiKeysIn(node) : null;
+  const keys = hostedKeysOf(node);
   const stateOf = (majority: Majority, view: HostView): MajorityState => ({
     majority,
     view,
@@ -97,15 +97,19 @@ export function majoritiesOf(node: Node, now: Now): Majorities | null {
 export function areHostsChanging(node: Node): boolean {
   const { pods } = node;
   if (pods !== null && isSetChanging(node, pods.majority, possibleHosts(node, pods))) return true;
-  const keys = isKeyHost(node) ? apiKeysIn(node) : null;
+  const keys = hostedKeysOf(node);
   // A key host adds new members to its own list only at its next round of replication.
   return keys !== null && isSetChanging(node, keys.majority, memberHostsOf(node));
 }
 
 /** Returns true if a key host is down, and stopping this one too would end their majority. */
 export function isNeededForKeys(node: Node): boolean {
-  const keys = isKeyHost(node) ? apiKeysIn(node) : null;
+  const keys = hostedKeysOf(node);
   return keys !== null && isLastOfMajority(node, keys.majority);
+}
+
+function hostedKeysOf(node: Node): ApiKeys | null {
+  return isKeyHost(node) ? apiKeysIn(node) : null;
 }
 
 function onResetOrder(step: Step, { isPreview }: ResetMajority, envelope: Envelope): void {
