@@ -51,8 +51,8 @@ export interface BillComparison {
   /** All tariffs of a cluster list the same cohorts, in the same order. */
   readonly cohorts: readonly BillRecord[];
   readonly exposure: Exposure;
-  /** The charges for use behind `billsBefore`, `billsAtSameUse` and `billsAfter`. */
-  readonly spreads: Readonly<Record<'before' | 'atSameUse' | 'after', ChargeSpread>>;
+  /** The charges for use behind `billsBefore` and `billsAtSameUse`, and their differences. */
+  readonly spreads: readonly ChargeSpread[];
   /** The further exposure together with each earlier tariff of the list. */
   readonly jointExposures: readonly Exposure[];
   /** The further exposure at today's use, together with all tariffs whose names sort earlier. */
@@ -90,11 +90,7 @@ export function compareBills(
       ],
       bills: [...dependents.ofSum(after), ...dependents.ofDifferences([after], [before, atSameUse])],
     },
-    spreads: {
-      before: dependents.spreadOf(before),
-      atSameUse: dependents.spreadOf(atSameUse),
-      after: dependents.spreadOf(after),
-    },
+    spreads: dependents.spreadsOf(before, atSameUse),
     jointExposures: charges.slice(0, i).map((other) => ({
       atSameUse: dependents.ofDifferences([atSameUse], [other.atSameUse]),
       bills: [

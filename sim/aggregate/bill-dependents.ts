@@ -30,9 +30,16 @@ const LEAST_COVER = 0.1;
 
 /** Returns true if the sum of these cohorts' charges for use is nearly that of one member. */
 export function isDominated(cohorts: ChargeSpread): boolean {
-  const largest = Math.max(0, ...cohorts.map((one) => one.largest));
+  const largest = largestOf(cohorts);
   return sumOf(cohorts, ({ total }) => total) - largest < LEAST_COVER * largest;
 }
+
+function largestOf(cohorts: ChargeSpread): number {
+  return Math.max(0, ...cohorts.map(({ largest }) => largest));
+}
+
+/** One member's part of a sum, or of the difference of two sums. It is never negative. */
+type Amount = (member: number) => number;
 
 export class Dependents {
   /** The members of each cohort, as indexes into `micros`. */
@@ -47,40 +54,58 @@ export class Dependents {
 
   /** Returns the members who have a charge for use. */
   ofSum({ micros }: UseCharges): Population[] {
-    return this.count([(member) => micros[member] > 0]);
-  }
-
-  spreadOf({ micros }: UseCharges): ChargeSpread {
-    return this.cohorts.map((members) => ({
-      total: sumOf(members, (member) => micros[member]),
-      largest: members.reduce((most, member) => Math.max(most, micros[member]), 0),
-    }));
+    return this.count([(member) => micros[member]]);
   }
 
   /** Returns the members who remain if one of `some` is subtracted from one of `others`. */
   ofDifferences(some: readonly UseCharges[], others: readonly UseCharges[]): Population[] {
-    return some.flatMap((one) => others.flatMap((other) => this.ofDifference(one, other)));
+    return some.flatMap((one) => others.flatMap((other) => this.count(this.gapsOf(one, other))));
   }
 
   ofSets(sets: readonly (readonly number[])[]): Population[] {
-    return this.count(sets.map((members) => new Set(members)).map((set) => (member) => set.has(member)));
+    return this.count(
+      sets.map((members) => new Set(members)).map((set) => (member) => Number(set.has(member))),
+    );
   }
 
-  private ofDifference(one: UseCharges, other: UseCharges): Population[] {
+  /** Describes the two sums that each row of a breakdown shows, and their difference. */
+  spreadsOf(before: UseCharges, after: UseCharges): ChargeSpread[] {
+    const sums = [before, after].map(
+      ({ micros }): Amount =>
+        (member) =>
+          micros[member],
+    );
+    return [...sums, ...this.gapsOf(after, before)].map((amount) => this.spreadOf(amount));
+  }
+
+  private gapsOf(one: UseCharges, other: UseCharges): Amount[] {
     if (one === other || one.price === 0 || other.price === 0) return [];
-    const gap = (member: number, factor: number): number =>
-      Math.abs(one.micros[member] - factor * other.micros[member]);
+    const gapAt =
+      (factor: number, roundingMicros: number): Amount =>
+      (member) => {
+        const gap = Math.abs(one.micros[member] - factor * other.micros[member]);
+        return gap > roundingMicros ? gap : 0;
+      };
+    // A reader can scale one sum by the ratio of the prices before subtracting it.
     const ratio = one.price / other.price;
-    return this.count([
-      (member) => gap(member, 1) > 0,
-      // A reader can scale one sum by the ratio of the prices before subtracting it.
-      (member) => gap(member, ratio) > (1 + ratio) * this.coinMicros,
-    ]);
+    return [gapAt(1, 0), gapAt(ratio, (1 + ratio) * this.coinMicros)];
   }
 
-  private count(tests: readonly ((member: number) => boolean)[]): Population[] {
-    return tests
-      .map((test) => this.cohorts.map((members) => members.reduce((sum, one) => sum + Number(test(one)), 0)))
+  private spreadOf(amount: Amount): ChargeSpread {
+    return this.cohorts.map((members) => ({
+      total: sumOf(members, amount),
+      largest: members.reduce((most, member) => Math.max(most, amount(member)), 0),
+    }));
+  }
+
+  /** Counts the members who have each amount. If its sum is nearly all one member's, only that member counts. */
+  private count(amounts: readonly Amount[]): Population[] {
+    return amounts
+      .map((amount) => {
+        const spread = this.spreadOf(amount);
+        const least = isDominated(spread) ? largestOf(spread) : Number.MIN_VALUE;
+        return this.cohorts.map((members) => sumOf(members, (member) => Number(amount(member) >= least)));
+      })
       .filter((population) => population.some((count) => count > 0));
   }
 }

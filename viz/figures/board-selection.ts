@@ -4,13 +4,7 @@ import type { Exposure } from '../../sim/aggregate/bill-comparison.ts';
 import type { ComparedTariff, TariffChoice } from '../../sim/aggregate/tariff-choices.ts';
 import { FIRST_TARIFF } from '../../sim/aggregate/tariff-name.ts';
 import { countMembers, splitCohorts, type Grain, type Part, type Split } from './bills.ts';
-import {
-  isDominated,
-  isFew,
-  MIN_MEMBERS,
-  type ChargeSpread,
-  type Population,
-} from '../../sim/aggregate/bill-dependents.ts';
+import { isFew, MIN_MEMBERS, type Population } from '../../sim/aggregate/bill-dependents.ts';
 import { mergeSmallParts, resistsSubtraction } from './disclosure.ts';
 
 /** In a smaller cluster, most fifths would have to be merged, so halves are tried first. */
@@ -43,11 +37,7 @@ function populationsOf({ cohorts, exposure }: ComparedTariff): Population[] {
 
 /** Returns false if a tariff's sums would reveal a small group even on a page without other tariffs. */
 export function isSafeAlone(tariff: ComparedTariff): boolean {
-  return areSafe(populationsOf(tariff)) && !spreadsOf(tariff).some(isDominated);
-}
-
-function spreadsOf({ spreads }: ComparedTariff): ChargeSpread[] {
-  return [spreads.before, spreads.atSameUse];
+  return areSafe(populationsOf(tariff));
 }
 
 /**
@@ -68,20 +58,18 @@ export function selectTariffs(choice: TariffChoice): Selection {
       ...tariff.combinedExposure,
       ...accepted.flatMap((other) => jointly(tariff, other).atSameUse),
     ];
-    if (!isSafeAlone(tariff) || !areSafe(added)) continue;
+    if (!areSafe(added)) continue;
     accepted.push(tariff);
     populations.push(...added);
   }
   const safe = withoutRevealingTargets(choice, accepted);
-  const safeWithResponse = safe.filter(
-    (tariff) =>
-      !isDominated(tariff.spreads.after) &&
-      areSafe([
-        tariff.cohorts.map(({ responding }) => responding),
-        tariff.cohorts.map(({ payMore, payLess }) => payMore + payLess),
-        ...tariff.exposure.bills,
-        ...safe.flatMap((other) => (other === tariff ? [] : jointly(tariff, other).bills)),
-      ]),
+  const safeWithResponse = safe.filter((tariff) =>
+    areSafe([
+      tariff.cohorts.map(({ responding }) => responding),
+      tariff.cohorts.map(({ payMore, payLess }) => payMore + payLess),
+      ...tariff.exposure.bills,
+      ...safe.flatMap((other) => (other === tariff ? [] : jointly(tariff, other).bills)),
+    ]),
   );
   return { safe, safeWithResponse, populations };
 }
@@ -119,7 +107,7 @@ function addSplits(
   { safe, populations }: Selection,
 ): SplitSelection {
   const [{ cohorts }] = safe;
-  const spreads = safe.flatMap(spreadsOf);
+  const spreads = safe.flatMap((tariff) => tariff.spreads);
   const splits: SplitSelection['splits'][number][] = [];
   const withheld: Split[] = [];
   for (const split of candidates) {

@@ -24,7 +24,7 @@ export function mergeSmallParts(
   parts: readonly Part[],
   populations: readonly Population[],
   isOrdered: boolean,
-  spreads: readonly ChargeSpread[] = [],
+  spreads: readonly ChargeSpread[],
 ): Part[] {
   const sizeOf = ({ cohorts }: Pick<Part, 'cohorts'>, population = populations[0]): number =>
     sum(cohorts, (i) => population[i]);

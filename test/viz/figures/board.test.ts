@@ -376,6 +376,21 @@ describe("the board's amounts", function () {
       expect(members * (after - 4), label).not.to.be.within(300, 330);
   });
 
+  it("are withheld if the difference of two sums is nearly all one member's", () => {
+    const text = withTariffs(
+      'plain: { from: 3mo, fixed: 4EUR, blocks: [{ price: 0.01EUR }] }',
+      'steep: { from: 3mo, fixed: 4EUR, blocks: [{ upTo: 1000000, price: 0.01EUR }, { price: 0.02EUR }] }',
+    );
+    // Six members reach the second block. The first pays 40 EUR more there.
+    const shownWith = (othersUse: number): string[] => {
+      const uses = range(60).map((i) => (i === 0 ? 5_000 : i < 6 ? othersUse : 500 + i));
+      const rows = uses.map((use) => ({ group: 'homes', use, income: 2_000 }));
+      return clusterFor(text, rows).breakdowns.map(({ name }) => name);
+    };
+    expect(shownWith(1_010)).to.deep.equal(['plain']);
+    expect(shownWith(1_500)).to.deep.equal(['plain', 'steep']);
+  });
+
   it('do not count a single member whose income is unknown', () => {
     const { notes } = boardFor(COOPERATIVE, tableOf(ROWS).replace(/,\d+\n$/, ',\n'));
     expect(notes.join()).to.contain("Of the incomes, some come from the members' records; some are unknown");

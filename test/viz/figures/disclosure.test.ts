@@ -19,12 +19,12 @@ function fewestExposed(parts: readonly Part[], population: readonly number[]): n
 
 describe("the totals on a board's page", () => {
   it('merge a small fifth with a neighbour', () => {
-    const merged = mergeSmallParts(partsOf(['a', 'b', 'c', 'd', 'e']), [[3, 3, 6, 9, 2]], true);
+    const merged = mergeSmallParts(partsOf(['a', 'b', 'c', 'd', 'e']), [[3, 3, 6, 9, 2]], true, []);
     expect(merged.map(({ label }) => label)).to.deep.equal(['a + b', 'c', 'd + e']);
   });
 
   it('merge a lone small group with another, because the total would reveal it, and drop both names', () => {
-    const merged = mergeSmallParts(partsOf(['homes', 'mayor', 'shops']), [[90, 1, 8]], false);
+    const merged = mergeSmallParts(partsOf(['homes', 'mayor', 'shops']), [[90, 1, 8]], false, []);
     expect(merged).to.deep.equal([
       { label: 'homes', cohorts: [0], isMerged: false },
       { label: 'other groups', cohorts: [1, 2], isMerged: true },
@@ -36,7 +36,7 @@ describe("the totals on a board's page", () => {
       [50, 50, 50],
       [0, 2, 40],
     ];
-    for (const { cohorts } of mergeSmallParts(partsOf(['a', 'b', 'c']), populations, true))
+    for (const { cohorts } of mergeSmallParts(partsOf(['a', 'b', 'c']), populations, true, []))
       expect(sum(cohorts, (i) => populations[1][i])).not.to.be.within(1, 4);
   });
 
