@@ -2,8 +2,9 @@
  * Finds the members whom a reader can isolate by combining any number of sums of bills.
  *
  * A charge is a linear function of use between two block limits. So a suitable combination of tariffs cancels for
- * everyone below a limit, and its sum depends only on the members above it. The number of members is public too, and
- * with it a combination can cancel for everyone above a limit. Three tariffs can cancel on both sides of a range of use.
+ * everyone below a limit, and its sum depends only on the members above it. The number of members is public too, so
+ * a combination may also leave a constant for everyone on one side of a limit. Three tariffs can cancel on both sides of
+ * a range of use.
  */
 import { sumOf } from '../base/arithmetic.ts';
 import { isFew, MIN_MEMBERS } from './bill-dependents.ts';
@@ -40,11 +41,13 @@ function isolate(charges: Charges, others: readonly Charges[], coinMicros: numbe
   const totals = charges.map((own, member) => own + sumOf(others, (other) => other[member]));
   const byUse = members.sort((a, b) => totals[a] - totals[b]);
   const constant = charges.map(() => totals[byUse.at(-1)!]);
-  return [
-    findRest(charges, others, byUse, coinMicros),
-    findRest(charges, [constant, ...others], byUse.toReversed(), coinMicros),
-    findOutliers(charges, others, coinMicros),
-  ].filter(({ length }) => length > 0);
+  return [others, [constant, ...others]]
+    .flatMap((known) => [
+      findRest(charges, known, byUse, coinMicros),
+      findRest(charges, known, byUse.toReversed(), coinMicros),
+      findOutliers(charges, known, coinMicros),
+    ])
+    .filter(({ length }) => length > 0);
 }
 
 /** Returns the members who remain after the longest start of `order` for which `others` cancel `charges`. */

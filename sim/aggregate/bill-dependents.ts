@@ -22,16 +22,28 @@ export interface UseCharges {
 /** A number of members for each cohort. */
 export type Population = readonly number[];
 
-/** The sum of the charges for use in each cohort, and the largest of them, in micros. */
-export type ChargeSpread = readonly { readonly total: number; readonly largest: number }[];
+/** For each cohort: the sum of the charges for use, the sum of their squares, and the largest of them, in micros. */
+export type ChargeSpread = readonly Readonly<Record<'total' | 'squares' | 'largest', number>>[];
 
-/** The other members hide the largest charge only if theirs add up to this share of it. */
+/** The largest charge is hidden only if a reader's estimate of the others may be wrong by this share of it. */
 const LEAST_COVER = 0.1;
 
 /** Returns true if the sum of these cohorts' charges for use is nearly that of one member. */
-export function isDominated(cohorts: ChargeSpread): boolean {
+function isDominated(cohorts: ChargeSpread): boolean {
   const largest = largestOf(cohorts);
   return sumOf(cohorts, ({ total }) => total) - largest < LEAST_COVER * largest;
+}
+
+/**
+ * Returns true if the largest charge of these cohorts stands out to a reader who knows a typical charge, e.g. from another
+ * row. That reader's errors for the other members partly cancel, so they add up as a root sum of squares.
+ */
+export function standsOut(cohorts: ChargeSpread): boolean {
+  const largest = largestOf(cohorts);
+  return (
+    sumOf(cohorts, ({ squares }) => squares) - largest * largest <
+    LEAST_COVER * LEAST_COVER * largest * largest
+  );
 }
 
 function largestOf(cohorts: ChargeSpread): number {
@@ -94,6 +106,7 @@ export class Dependents {
   private spreadOf(amount: Amount): ChargeSpread {
     return this.cohorts.map((members) => ({
       total: sumOf(members, amount),
+      squares: sumOf(members, (member) => amount(member) * amount(member)),
       largest: members.reduce((most, member) => Math.max(most, amount(member)), 0),
     }));
   }

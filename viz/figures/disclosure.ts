@@ -6,9 +6,9 @@
  */
 import { least, sum } from 'd3-array';
 import {
-  isDominated,
   isFew,
   MIN_MEMBERS,
+  standsOut,
   type ChargeSpread,
   type Population,
 } from '../../sim/aggregate/bill-dependents.ts';
@@ -16,7 +16,7 @@ import type { Part } from './bills.ts';
 import { formatNumber } from '../../formats/quantity-text.ts';
 
 /**
- * Merges parts until none has from one to four members of any population, or charges that are nearly all one member's.
+ * Merges parts until none has from one to four members of any population, or one member whose charge stands out.
  * Ordered parts merge with a neighbour. Others merge with the smallest one, and the result gets a neutral label, because
  * a mean of several groups describes none of them. `populations[0]` has all members.
  */
@@ -33,7 +33,7 @@ export function mergeSmallParts(
     const small = merged.findIndex(
       (part) =>
         populations.some((one) => isFew(sizeOf(part, one))) ||
-        spreads.some((one) => isDominated(part.cohorts.map((i) => one[i]))),
+        spreads.some((one) => standsOut(part.cohorts.map((i) => one[i]))),
     );
     if (small < 0) break;
     const candidates = [...merged.keys()].filter((i) =>

@@ -369,11 +369,25 @@ describe("the board's amounts", function () {
       return clusterFor(COOPERATIVE, rows);
     };
     expect(cellsOf(boardWith(10).atTodaysUse)['metered'][1]).to.equal('withheld');
-    const { atTodaysUse, breakdowns } = boardWith(200);
-    expect(cellsOf(atTodaysUse)['metered'][1]).to.equal('676');
-    // The heavy user pays 304 EUR, and each of the others about 6 EUR, of which 4 EUR are fixed.
-    for (const { label, members, after } of breakdowns[0].splits.flatMap(({ rows }) => rows))
-      expect(members * (after - 4), label).not.to.be.within(300, 330);
+    expect(cellsOf(boardWith(200).atTodaysUse)['metered'][1]).to.equal('676');
+    // Any row would show what the others typically pay, and the rest of the sum is the heavy user's bill.
+    expect(boardWith(200).breakdowns[0].splits).to.deep.equal([]);
+    expect(rowsBy('use', boardWith(1_500))).to.have.length.above(1);
+  });
+
+  it('are withheld if two sums isolate the last block, because everyone fills the first', () => {
+    const blocks = '{ upTo: 100000, price: 0.01EUR }, { upTo: 1000000, price: 0.02EUR }, { price: 0.04EUR }';
+    const text = withTariffs(
+      'metered: { from: 3mo, fixed: 4EUR, blocks: [{ price: 0.017EUR }] }',
+      `stepped: { from: 3mo, fixed: 6EUR, blocks: [${blocks}] }`,
+    );
+    const shownWith = (heavy: number): string[] => {
+      const uses = range(30).map((i) => (i < heavy ? 1_500 + 50 * i : 200 + 20 * i));
+      const rows = uses.map((use) => ({ group: 'homes', use, income: 2_000 }));
+      return clusterFor(text, rows).breakdowns.map(({ name }) => name);
+    };
+    expect(shownWith(1)).to.deep.equal(['metered']);
+    expect(shownWith(6)).to.deep.equal(['metered', 'stepped']);
   });
 
   it("are withheld if the difference of two sums is nearly all one member's", () => {
